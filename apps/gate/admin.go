@@ -14,6 +14,8 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // This file has the provider's administrative operations. A rejected operation returns a *grant.Error with a reason of
@@ -42,9 +44,12 @@ func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo
 
 // AddPlace gives a passport the place with this id in a folder that the provider chooses, such as an account's folder in the
 // upstream. If folder is not a valid strand path, such as anna@example.org, the place gets a random path that is mapped to that
-// folder. It is idempotent.
+// folder. It is idempotent. It fails unless the registry proves that the passport is active.
 func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
 	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
+		return MappedPlace{}, err
+	}
+	if err := g.places.RequirePassport(ctx, passport); err != nil {
 		return MappedPlace{}, err
 	}
 
@@ -70,6 +75,16 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 // grant.CountryUnreachable. A holder whose last place is removed needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 	return g.places.RemoveAt(ctx, path)
+}
+
+// UnassignPlace undoes AddPlace at a gate with an upstream. It ends grants as RemovePlace does, but leaves the folder untouched,
+// and the holder cannot undelete the place. The folder can be assigned again at once.
+func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
+	if g.config.Upstream == nil {
+		return grant.Errorf(vault.Invalid, "only an upstream can keep files without their place, and this gate stores them itself: "+
+			"remove the place with its files, which its holder can undelete for four days")
+	}
+	return g.places.UnassignAt(ctx, path)
 }
 
 // Block blocks or unblocks a customer. A blocked passport gets no new place, file or grant, and nobody reads

@@ -21,7 +21,7 @@ type Erased struct {
 	Held      error // why the contents of her files are not deleted yet, or nil
 
 	// Undecided says why her grants have not ended yet, or is nil. She stays blocked, with the status erasing, and the gate
-	// finishes the erase once it can prove her passport.
+	// finishes the erase once the registry responds.
 	Undecided error
 }
 
@@ -30,8 +30,9 @@ type Erased struct {
 // the journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase.
 // With ErrFilesMayRemain, the gate has done its part, and each call returns that error until ConfirmDeleted.
 //
-// The grants of a customer who has moved away are stopped, and not revoked. That takes a fresh proof of the passport. Without
-// one, Erase deletes the files and fails, and the gate finishes the erase once it has a proof.
+// The grants of a customer who has moved away are stopped, and not revoked. That takes a fresh proof of the passport. During
+// an outage of its registry, Erase deletes the files and fails, and the gate finishes the erase once the registry responds. If the
+// response proves nothing, all grants are stopped.
 //
 // Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
 // customer.

@@ -379,10 +379,10 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.shop.ID, "other", taken)))
+			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.Passport().ID, "other", taken)))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.wantReason(vault.Invalid, errOf(g.AddPlace(ctx, s.shop.ID, "other", wrong)))
+			s.wantReason(vault.Invalid, errOf(g.AddPlace(ctx, s.Passport().ID, "other", wrong)))
 		}
 		s.contains(must(g.AddPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 

@@ -241,7 +241,7 @@ func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		deposited := s.giveGrant(nil)
-		s.noError(errOf(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1")))
+		s.noError(s.vault.Gate.AddUnprovedPlace(ctx, s.shop.ID, "accounts/1"))
 		s.noError(errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)))
 		s.noError(s.read(s.shopSession(deposited)))
 		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")

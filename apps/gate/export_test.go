@@ -50,6 +50,12 @@ func (g *Gate) NoteFolder(ctx context.Context, path string) error {
 	})
 }
 
+// AddUnprovedPlace adds a place as releases up to 0.21.0 did, for any identifier.
+func (g *Gate) AddUnprovedPlace(ctx context.Context, id registry.ID, folder string) error {
+	_, err := g.places.AddAt(ctx, id, "mail", folder)
+	return err
+}
+
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row rows.Grant

@@ -218,3 +218,36 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 		s.wantReason(grant.StrandGone, errOf(s.shopSession(g).Token(t.Context())))
 	})
 }
+
+// Waiting helps only in an outage. Without a proof, the grants are stopped, because a revocation would make companies delete.
+func TestEraseEndsOnceTheRegistryResponds(t *testing.T) {
+	loseChange := func(s *scene) {
+		backup := s.Backup()
+		s.alice.AddStrand(s.vault, "travel", registry.Granted, gatetest.Purchases)
+		s.Restore(backup)
+	}
+	for name, c := range map[string]struct {
+		world func(testing.TB) *gatetest.World
+		fault func(*scene)
+	}{
+		"a restore has lost a change":  {gatetest.Restorable, loseChange},
+		"the trust file lacks the log": {gatetest.InBubble, loseChange},
+		"a wrong proof":                {gatetest.InBubble, func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Lying) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := sceneIn(c.world(t), nil)
+				g := s.giveGrant(nil)
+				c.fault(s)
+				s.Refresh()
+
+				customers := s.vault.Gate.Customers()
+				s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+				s.wantReason(vault.NotFound, errOf(customers.Get(t.Context(), s.alice.ID)))
+				if err := errOf(s.shopSession(g).Token(t.Context())); err == nil || errors.Is(err, grant.Revoked) {
+					t.Errorf("a token request got %v, want a refusal that does not end the grant", err)
+				}
+			})
+		})
+	}
+}

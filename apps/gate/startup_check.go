@@ -62,7 +62,53 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// A full disk must not keep the gate from serving.
+	if err := g.claimFiles(ctx); errors.Is(err, ErrWrongStore) {
+		return err
+	} else if err != nil {
+		g.config.Log.Warn("the gate has not checked that all gates on its database keep their files in one place", "error", err)
+	}
 	return g.consent.use(ctx, g.store)
+}
+
+// filesLocation is the row rows.KeyFilesAt: where the last gate that started on a shared store keeps the files.
+type filesLocation struct {
+	Store     string // rows.Gate.StoreID, so that a restore voids the row
+	Journal   string
+	Directory string // storage.Local.ID; empty for a bucket or an upstream
+}
+
+// claimFiles refuses a second gate whose files directory is not the first one's. Each would find the other's uploads missing.
+// lostFiles notices that only once there are files.
+func (g *Gate) claimFiles(ctx context.Context) (err error) {
+	if _, exclusive := g.config.Rows.(storage.Exclusive); exclusive {
+		return nil
+	}
+
+	own := filesLocation{Store: g.guard.StoreID(), Journal: g.journal.ID()}
+	if local, ok := g.config.Blobs.(storage.Local); ok {
+		if own.Directory, err = local.ID(ctx); err != nil {
+			return err
+		}
+	}
+
+	return g.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		var last filesLocation
+		t.Get(rows.KeyFilesAt, &last)
+
+		ofOtherGate := last.Store == own.Store && last.Journal != own.Journal
+		if ofOtherGate && own.Directory != "" && own.Directory != last.Directory {
+			loss := rollback.Loss{Part: PartFiles, Cause: "another gate on this database does not use this gate's files directory. " +
+				"To run several gates, give all of them the same bucket or upstream. " +
+				"If this gate replaces the other, copy that gate's whole files directory here"}
+			if err := g.consent.check(g.now(), []rollback.Loss{loss}); err != nil {
+				return err
+			}
+		}
+		t.Put(rows.KeyFilesAt, own)
+		return nil
+	})
 }
 
 // lostJournal keeps a gate from starting a second journal for its store. A restore with the first one would lack the

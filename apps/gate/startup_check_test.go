@@ -352,3 +352,60 @@ func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 		s.start(s.configWith(noStores))
 	})
 }
+
+// With a files directory each, two gates would take each other's uploads for damaged. The store has no file yet.
+func TestSecondGateNeedsTheSameFiles(t *testing.T) {
+	newJournal := func(w *gatetest.World, c *gate.Config) { c.Revocations = filepath.Join(w.T.TempDir(), "journal") }
+	newFiles := func(w *gatetest.World, c *gate.Config) {
+		c.Blobs = nil
+		c.Upstream = nil
+		w.Stores(c)
+	}
+	for name, test := range map[string]struct {
+		atUpstream, ownJournal, ownFiles, acceptsLoss bool
+		want                                          error
+	}{
+		"a directory each":          {ownJournal: true, ownFiles: true, want: gate.ErrWrongStore},
+		"the first has an upstream": {atUpstream: true, ownJournal: true, ownFiles: true, want: gate.ErrWrongStore},
+		"one directory":             {ownJournal: true},
+		"one upstream":              {atUpstream: true, ownJournal: true},
+		"the same gate, moved":      {ownFiles: true},
+		"the loss is accepted":      {ownJournal: true, ownFiles: true, acceptsLoss: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				w := gatetest.InBubble(t)
+				first := w.Vault(func(c *gate.Config) {
+					if test.atUpstream {
+						c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
+					}
+					w.Stores(c)
+					newJournal(w, c)
+					c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
+				})
+
+				c := first.Config
+				if test.ownJournal {
+					newJournal(w, &c)
+				} else if err := first.Gate.Close(); err != nil {
+					t.Fatal(err)
+				}
+				if test.ownFiles {
+					newFiles(w, &c)
+				}
+				if test.acceptsLoss {
+					c.AcceptLoss = w.Now()
+					c.LostParts = []string{gate.PartFiles}
+				}
+
+				second, err := gate.New(t.Context(), c)
+				if err == nil {
+					defer second.Close()
+				}
+				if !errors.Is(err, test.want) {
+					t.Errorf("the second start: got %v, want %v", err, test.want)
+				}
+			})
+		})
+	}
+}

@@ -127,6 +127,12 @@ type Marker interface {
 	WriteMark(ctx context.Context, owner, text string) error
 }
 
+// Local is a Blobs that gates on other machines may not reach.
+type Local interface {
+	// ID returns a random name that is stored with the blobs. The first call creates it.
+	ID(ctx context.Context) (string, error)
+}
+
 // CheckKey accepts any 1 to MaxKey bytes.
 func CheckKey(key string) error {
 	if len(key) == 0 || len(key) > MaxKey {

@@ -52,6 +52,7 @@ type Call struct {
 	Scrub        bool           `json:"scrub,omitzero"`
 	Quick        bool           `json:"quick,omitzero"` // do not wait for the search of a large vault
 	FilesDeleted bool           `json:"filesDeleted,omitzero"`
+	KeepFiles    bool           `json:"keepFiles,omitzero"`
 	Month        string         `json:"month,omitzero"`
 	Profile      ProfileChanges `json:"profile,omitzero"`
 }

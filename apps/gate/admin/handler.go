@@ -49,7 +49,12 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 		return AddedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})
 	reply(PathOrphans, func(ctx context.Context, c Call) (any, error) { return findOrphans(ctx, g, c) })
-	change(PathRemovePlace, func(ctx context.Context, c Call) error { return g.RemovePlace(ctx, c.Path) })
+	change(PathRemovePlace, func(ctx context.Context, c Call) error {
+		if c.KeepFiles {
+			return g.UnassignPlace(ctx, c.Path)
+		}
+		return g.RemovePlace(ctx, c.Path)
+	})
 	change(PathBlock, func(ctx context.Context, c Call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(PathRemoveFile, func(ctx context.Context, c Call) error { return g.RemoveFile(ctx, c.Path) })
 	change(PathPromote, func(ctx context.Context, _ Call) error { return g.Promote(ctx) })

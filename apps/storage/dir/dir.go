@@ -1,6 +1,7 @@
 // Package dir keeps a gate's blobs as files in a directory:
 //
 //	format       "1"
+//	id           a random name, if the gate's database can be shared
 //	a/ … 7/      each blob under the first character of its name
 //	uploads/     blobs that are being written
 //
@@ -165,6 +166,20 @@ func (s *Store) removeLeftovers() error {
 		}
 	}
 	return nil
+}
+
+// ID implements storage.Local.
+func (s *Store) ID(ctx context.Context) (string, error) {
+	id, err := s.root.ReadFile("id")
+	if !errors.Is(err, fs.ErrNotExist) {
+		return string(id), err
+	}
+
+	created := rand.Text()
+	if err := s.write(ctx, "id", strings.NewReader(created)); err != nil {
+		return "", fmt.Errorf("cannot write to %s: %w", s.root.Name(), markFull(err))
+	}
+	return created, syncDir(s.root.Open("."))
 }
 
 // Put writes the blob to uploads/, and renames it to its final path once it is on disk.

@@ -33,12 +33,14 @@ var (
 	// ErrSilentRegistry is an ErrUndecided that has cost the whole timeout.
 	ErrSilentRegistry = fmt.Errorf("%w, and its registry does not respond", ErrUndecided)
 
-	errUntrustedCountry = fmt.Errorf("%w, and its registry is suspended, or is not one that this vault trusts", ErrUndecided)
+	// errUnusableResponse is an ErrUndecided that is no outage, so waiting may never help.
+	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
 // EndForProvider ends a holder's live grants on the place at path, or on AllPlaces, before the provider removes that. It
 // revokes a grant if the passport lists the removed strand or is gone. Otherwise the holder has left, and the grant only
-// stops with grant.StrandGone, once none of its strands is left here. The error may be ErrUndecided.
+// stops with grant.StrandGone, once none of its strands is left here. The error may be ErrUndecided, but with AllPlaces
+// only during an outage of the registry.
 func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
@@ -46,7 +48,7 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 	}
 
 	record, err := gs.proveHolder(ctx, holder)
-	if errors.Is(err, errUntrustedCountry) && path == AllPlaces {
+	if errors.Is(err, errUnusableResponse) && path == AllPlaces {
 		record = new(registry.Record) // no proof may ever come, and an erase must end: stop the grants as if she had left
 	} else if err != nil {
 		return err
@@ -132,14 +134,14 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	switch err := parties.RequireProved(p.Party); {
 	case p.Missing: // a node that has caught up proves its absence, as after the registry has lost it in a restore
 		return nil, nil
-	case errors.Is(err, grant.CountrySuspended):
-		return nil, errUntrustedCountry
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrSilentRegistry
-	case err != nil:
+	case p.Unreachable() && p.Unproved != parties.ErrUnknownLog:
 		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Parties.WithCause(holder, err))
+	case err != nil:
+		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Parties.WithCause(holder, err))
 	case (p.Record != nil || p.Closed) && p.OlderThan(a):
-		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", ErrUndecided)
+		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", errUnusableResponse)
 	}
 	return p.Record, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/parties"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/upstream"
 	"github.com/dcann/dcann/registry"
@@ -98,12 +99,32 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 	return err
 }
 
+// RequirePassport fails unless its registry proves that id is an active passport.
+func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
+	if _, err := registry.ParseID(string(id)); err != nil {
+		return grant.Errorf(vault.Invalid, "passport: %v", err)
+	}
+
+	holder := ps.Parties.GetFresh(ctx, id)
+	switch err := parties.RequireProved(holder.Party); {
+	case err != nil:
+		return grant.Errorf(grant.ReasonOf(err), "no place was added, because the passport cannot be verified: %v",
+			ps.Parties.WithCause(id, err))
+	case holder.Closed:
+		return grant.Errorf(vault.NotFound, "no place was added, because the passport %s is closed", id)
+	case holder.Gone():
+		return grant.Errorf(vault.NotFound, "no place was added, because the registry has no passport %s: check its spelling", id)
+	case holder.Record.Kind != registry.Passport:
+		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
+	}
+	return nil
+}
+
+const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
+
 // AddAt gives a passport a place in a folder that the provider chooses. It is idempotent.
 func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
 	folder = strings.Trim(folder, "/")
-	if _, err := registry.ParseID(string(passport)); err != nil {
-		return Mapped{}, grant.Errorf(vault.Invalid, "passport: %v", err)
-	}
 	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
 		return Mapped{}, err
 	}
@@ -117,14 +138,15 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 			}
 			if t.Folder(p.Path) != folder {
 				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-					"choose another id", id, t.Folder(p.Path))
+					"choose another id"+orUnassign, id, t.Folder(p.Path))
 			}
 			path = p.Path
 			return nil
 		}
 
 		if t.FolderInUse(folder) {
-			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
+			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
+				folder)
 		}
 
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
@@ -151,26 +173,74 @@ func checkFolder(folder string) error {
 	return nil
 }
 
-// RemoveAt removes any holder's place, given its path or its folder at the upstream.
-func (ps *Set) RemoveAt(ctx context.Context, path string) error {
-	var p rows.Place
+// placeAt returns any holder's place, given its path or its folder at the upstream.
+func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error) {
 	path = strings.Trim(path, "/")
 	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
-		return err
+		return p, err
 	}
 
 	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
+	if err == nil && !found {
+		err = grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
+	}
+	return p, err
+}
+
+// RemoveAt removes the place at a path or in a folder, with its files.
+func (ps *Set) RemoveAt(ctx context.Context, path string) error {
+	p, err := ps.placeAt(ctx, path)
 	if err != nil {
 		return err
-	}
-	if !found {
-		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 
 	err = ps.remove(ctx, p, journal.ByProvider)
 	if errors.Is(err, grants.ErrUndecided) {
-		return grant.Errorf(grant.CountryUnreachable, "the place has live grants, and was not removed: %v. "+
-			`To stop all access now, use "dcann gate customer block" or "dcann gate customer erase"`, err)
+		return grant.Errorf(grant.CountryUnreachable, notRemoved+` or "dcann gate customer erase"`, err)
 	}
 	return err
+}
+
+const notRemoved = `the place has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
+
+// UnassignAt removes the place at a path or in a folder permanently, and sends nothing to the upstream. No row may stay in the
+// trash: it would reserve the folder, and an erase of the passport would delete the files.
+//
+// The journal gets a deletion and a purge, which every release replays without contacting the upstream.
+func (ps *Set) UnassignAt(ctx context.Context, path string) error {
+	p, err := ps.placeAt(ctx, path)
+	if err != nil {
+		return err
+	}
+
+	for done := false; !done; {
+		done, err = ps.tryRemove(ctx, p, journal.ByProvider)
+		if errors.Is(err, grants.ErrUndecided) {
+			return grant.Errorf(grant.CountryUnreachable, notRemoved, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	// Bin.Purge would wait for days after a restore without the whole journal.
+	for done := false; !done; {
+		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			var current rows.Place
+			if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
+				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
+			}
+
+			done = ps.Trash.DropPlace(t, current)
+			if done {
+				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
+				journal.RecordEntry(t, p.Holder, ps.Now(), journal.NewEntry(current, journal.EntryPurge, ""))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -44,6 +44,7 @@ const (
 	KeyGate      = "!gate"      // Gate; sorts first
 	KeyConsents  = "!ok-losses" // gate.usedConsents
 	KeyCopy      = "!is-copy"   // ownership.CopyRow
+	KeyFilesAt   = "!files-at"  // gate.filesLocation
 	KeyIdentity  = "!identity"  // Identity
 	KeyLoss      = "!loss"      // the time of the last accepted loss of files
 	KeyMonth     = "!month"     // the last month for which the meter's pass ran

@@ -66,7 +66,7 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 	}
 
 	if done.Remains != "" && done.Undecided != "" {
-		o.Say("WARNING: the gate takes your confirmation only once it can prove the passport: %s", done.Undecided)
+		o.Say("WARNING: the gate takes your confirmation only once the passport's registry responds: %s", done.Undecided)
 	}
 	if done.Remains != "" {
 		return registry.Errorf(registry.Conflict, "the erase is not complete: %s. "+
@@ -81,7 +81,7 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 	}
 	if done.Undecided != "" {
 		o.Say("WARNING: the customer's grants give no access, but have not ended yet: %s", done.Undecided)
-		return o.Did(done, "erased the files of %s. The customer has the status erasing until the gate can prove the passport, "+
+		return o.Did(done, "erased the files of %s. The customer has the status erasing until the passport's registry responds, "+
 			"and then the gate finishes the erase", in.Passport)
 	}
 	if done.Searching {
