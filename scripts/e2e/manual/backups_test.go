@@ -45,6 +45,7 @@ func TestBackupsPage(t *testing.T) {
 	t.Run("policy", h.checkBucketPolicy)
 	t.Run("copies of the journal", h.checkJournalCopies)
 	t.Run("a running transfer", h.checkRunningTransfer)
+	t.Run("an emptied source", h.checkEmptiedSource)
 }
 
 func TestBackupsPageInZsh(t *testing.T) { typeBackupsPage(t, zsh) }
@@ -161,4 +162,10 @@ test ! -e copies/srv/${full##*/}
 
 `+fetchCopies+`
 cmp $full copies/srv/${full##*/}`)
+}
+
+// checkEmptiedSource fetches after the gate's backups have moved to another server.
+func (h *hosts) checkEmptiedSource(t *testing.T) {
+	h.run(t, "find n1/var/backups/dcann-gate -type f -delete")
+	h.expect(t, fetchCopies+" 2>&1", "dcann-gate/*.backup*", "No such file")
 }
