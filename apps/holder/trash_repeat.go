@@ -3,7 +3,9 @@ package holder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
@@ -42,6 +44,9 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	if len(chosen) == 0 {
 		return nil, nil
 	}
+	if err := tr.confirmReplacing(ctx, here, chosen[0]); err != nil {
+		return nil, err
+	}
 	note = undeleteNote{V: walletdir.Version, Version: chosen[0]}
 	if note.Version.SHA256 == "" {
 		now, err := here.stat(ctx, note.Version.Name)
@@ -59,6 +64,22 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 		return back, err
 	}
 	return back, hostfs.Remove(path)
+}
+
+// confirmReplacing asks before a deleted version replaces an existing file. A script has named the file, so it is only told.
+func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Deleted) error {
+	files, err := here.Files(ctx, here.path)
+	if err != nil || !slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == version.Name }) {
+		return err
+	}
+
+	what := fmt.Sprintf("%s/%s exists, and an earlier version will replace it. You can undelete the present one for four days.",
+		version.Place, version.Name)
+	if !tr.device.Attended {
+		tr.device.say("%s", what)
+		return nil
+	}
+	return tr.device.agree([]string{what}, "Replace the file?")
 }
 
 // holds reports whether the file's current content is the recorded version.

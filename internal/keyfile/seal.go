@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
@@ -45,19 +46,15 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 		return unsealSSH(savedPEM(file), passphrase)
 	}
 
-	var sealed io.Reader = bytes.NewReader(file)
-	if !bytes.HasPrefix(file, []byte(ageIntro)) {
-		sealed = armor.NewReader(bytes.NewReader(savedPEM(file)))
-	}
 	identity, err := age.NewScryptIdentity(passphrase)
 	if err != nil {
 		return nil, ErrPassphrase // it is empty
 	}
 	identity.SetMaxWorkFactor(maxWork)
 
-	plain, err := age.Decrypt(sealed, identity)
-	if wrong, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
-		if len(wrong.StanzaTypes) != 1 || wrong.StanzaTypes[0] != "scrypt" {
+	plain, err := age.Decrypt(unarmored(file), identity)
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
+		if IsForAgeKey(file) {
 			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
 				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
 		}
@@ -90,6 +87,25 @@ const ageIntro = "age-encryption.org/"
 
 func isAge(file []byte) bool {
 	return bytes.HasPrefix(file, []byte(ageIntro)) || bytes.HasPrefix(savedPEM(file), []byte(armor.Header))
+}
+
+// IsForAgeKey reports whether a file is encrypted with age, and not with a passphrase. Such a file is no sealed key.
+func IsForAgeKey(file []byte) bool {
+	_, err := age.Decrypt(unarmored(file), noIdentity{})
+	header, ok := errors.AsType[*age.NoIdentityMatchError](err)
+	return ok && !slices.Contains(header.StanzaTypes, "scrypt")
+}
+
+// noIdentity opens no file, so age.Decrypt only parses the header.
+type noIdentity struct{}
+
+func (noIdentity) Unwrap([]*age.Stanza) ([]byte, error) { return nil, age.ErrIncorrectIdentity }
+
+func unarmored(file []byte) io.Reader {
+	if bytes.HasPrefix(file, []byte(ageIntro)) {
+		return bytes.NewReader(file)
+	}
+	return armor.NewReader(bytes.NewReader(savedPEM(file)))
 }
 
 // savedPEM returns nothing for a file that is not text.

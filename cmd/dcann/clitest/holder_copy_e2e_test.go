@@ -264,7 +264,7 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 		wipe := func(v *testVault) {
 			d.newStores(v)
 			d.start(v)
-			d.laptop.expectExit(program.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+			d.laptop.expectExit(program.ExitRefused, "or lost its data", "vault", "put", "purchases", path)
 		}
 		wipe(d.oldVault)
 		d.laptop.mustRun(d.moveFromCopyArgs(path)...)

@@ -33,7 +33,7 @@ var secretLine = regexp.MustCompile(
 // isSecret reports whether a file that starts so has a private key, sealed or not, or a recovery sheet.
 func isSecret(start []byte) bool {
 	key, err := keyfile.Parse(start)
-	sealedKey := errors.Is(err, keyfile.ErrSealed) && len(start) < keyfile.MaxBytes
+	sealedKey := errors.Is(err, keyfile.ErrSealed) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
 	if sealedKey || err == nil && key.Private != nil {
 		return true
 	}

@@ -1,9 +1,15 @@
 package program
 
 import (
+	"bytes"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
 )
 
 // The earlier files have the form that 0.20.0 wrote.
@@ -48,4 +54,33 @@ func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
 		check("\x00\x00\x00", kind, true)
 	}
 	check("", NewFile, false)
+}
+
+// Keys are sealed with a passphrase. A file that is encrypted to an age key is the user's own data.
+func TestOnlyAgeFileWithPassphraseCountsAsKey(t *testing.T) {
+	t.Parallel()
+	identity, keyErr := age.GenerateX25519Identity()
+	passphrase, err := age.NewScryptRecipient("secret")
+	if err := errors.Join(keyErr, err); err != nil {
+		t.Fatal(err)
+	}
+	passphrase.SetWorkFactor(1)
+
+	for recipient, want := range map[age.Recipient]bool{identity.Recipient(): false, passphrase: true} {
+		var binary, armored bytes.Buffer
+		text := armor.NewWriter(&armored)
+		w, err := age.Encrypt(io.MultiWriter(&binary, text), recipient)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(w.Close(), text.Close()); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, file := range [][]byte{binary.Bytes(), armored.Bytes()} {
+			if got := isSecret(file); got != want {
+				t.Errorf("isSecret of %.40q for a %T: got %t, want %t", file, recipient, got, want)
+			}
+		}
+	}
 }

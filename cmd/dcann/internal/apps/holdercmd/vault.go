@@ -206,10 +206,10 @@ func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "undelete STRAND[/NAME]",
 		Short: "restore files deleted or overwritten in the last four days",
-		Long: `Restores a file's previous version; the current version, if any, becomes a deleted version. Given
-only a strand, it restores all the strand's missing files, and the strand itself if it was deleted.
-It also restores files that were deleted at the strand's previous vault. To list all versions, run
-dcann vault ls --deleted.
+		Long: `Restores a file's previous version. The current version, if any, becomes a deleted version; in a
+terminal, the command asks first. Given only a strand, it restores all the strand's missing files,
+and the strand itself if it was deleted. It also restores files that were deleted at the strand's
+previous vault. To list all versions, run dcann vault ls --deleted.
 
 --at restores each file to its version at that time, and lists the files created since. If the
 strand has moved since then, a file without such a version gets its oldest one.`,

@@ -2,6 +2,7 @@ package proving
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -35,6 +36,16 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 			c.Base(), s.TrustFile, err))
 	}
 	return nil
+}
+
+// CheckRegistryIfUp is CheckRegistry for a command that also works without its registry. It fails only on a mismatch.
+func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client) error {
+	err := CheckRegistry(ctx, s, c)
+	if errors.Is(err, registryUnchecked) && ctx.Err() == nil {
+		s.Say("WARNING: the registry gave no checkpoint, so it was not checked against --trust")
+		return nil
+	}
+	return err
 }
 
 // Record returns a record as c states it or, if --trust is typed, as its log proves it. A proved result has neither a position nor
