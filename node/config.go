@@ -198,7 +198,7 @@ type Parts struct {
 	OnLock func() error
 
 	// ListBackups is cluster.Config.ListBackups. It may be nil.
-	ListBackups func(ctx context.Context) ([]string, error)
+	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)

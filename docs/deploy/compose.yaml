@@ -24,7 +24,7 @@ x-node: &node
   <<: *server
   profiles: [country]
   command: [serve]
-  env_file: country/backups.env # so that cluster found is guarded in this container too
+  env_file: country/backups.env # so that it notices a lost or rolled-back volume
   environment: &node-environment
     <<: *proxy
     DCANN_CONFIG: /etc/dcann/node.yaml
@@ -51,7 +51,7 @@ services:
     <<: *node
     networks: {default: {aliases: [node-0.nodes]}}
     ports: ["127.0.0.1:7401:7400"]
-    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann"]
+    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann", {<<: *backups, read_only: true}]
   node-0-backup:
     <<: *node-backup
     volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann", *backups]
@@ -59,7 +59,7 @@ services:
     <<: *node
     networks: {default: {aliases: [node-1.nodes]}}
     ports: ["127.0.0.1:7402:7400"]
-    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann"]
+    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann", {<<: *backups, read_only: true}]
   node-1-backup:
     <<: *node-backup
     volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann", *backups]
@@ -67,7 +67,7 @@ services:
     <<: *node
     networks: {default: {aliases: [node-2.nodes]}}
     ports: ["127.0.0.1:7403:7400"]
-    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann"]
+    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann", {<<: *backups, read_only: true}]
   node-2-backup:
     <<: *node-backup
     volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann", *backups]
@@ -76,7 +76,7 @@ services:
     profiles: [added]
     networks: {default: {aliases: [node-3.nodes]}}
     ports: ["127.0.0.1:7404:7400"]
-    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann"]
+    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann", {<<: *backups, read_only: true}]
   node-3-backup:
     <<: *node-backup
     profiles: [added]
@@ -86,7 +86,7 @@ services:
     profiles: [added]
     networks: {default: {aliases: [node-4.nodes]}}
     ports: ["127.0.0.1:7405:7400"]
-    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann"]
+    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann", {<<: *backups, read_only: true}]
   node-4-backup:
     <<: *node-backup
     profiles: [added]

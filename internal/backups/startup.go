@@ -20,8 +20,8 @@ import (
 // startupWait is how long a server waits for that list, if it can start without it.
 const startupWait = 5 * time.Second
 
-// listAtStartup lists the files that begin with prefix, but not those that were deleted from a bucket.
-func listAtStartup(ctx context.Context, env Env, location, prefix string) ([]File, error) {
+// listAtStartup is store.list with a short timeout. It omits the files that were deleted from a bucket.
+func listAtStartup(ctx context.Context, env Env, location, prefix, after string) ([]File, error) {
 	ctx, cancel := context.WithTimeout(ctx, startupWait)
 	defer cancel()
 	env.listLimit = startupWait
@@ -30,13 +30,13 @@ func listAtStartup(ctx context.Context, env Env, location, prefix string) ([]Fil
 		return nil, err
 	}
 	defer from.close()
-	return from.list(ctx, prefix, "")
+	return from.list(ctx, prefix, after)
 }
 
 // HasBackupWithData reports whether the destination has a backup of this organisation's server with customers. It returns false
 // if the destination cannot be listed.
 func HasBackupWithData(ctx context.Context, env Env, location, series string) bool {
-	files, _ := listAtStartup(ctx, env, location, series+"-")
+	files, _ := listAtStartup(ctx, env, location, series+"-", "")
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 
@@ -46,8 +46,27 @@ func ListNames(ctx context.Context, env Env, location, prefix string) (names []s
 		return nil, nil
 	}
 
-	files, err := listAtStartup(ctx, env, location, prefix)
+	files, err := listAtStartup(ctx, env, location, prefix, "")
 	for _, f := range files {
+		names = append(names, f.Name)
+	}
+	return names, err
+}
+
+// ListNodeNames is ListNames for one node's series, or for all files if that is empty. It may omit the series' change files from
+// before since, which would take too long to list in a bucket.
+func ListNodeNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
+	if name == "" {
+		return ListNames(ctx, env, location, "")
+	}
+	names, err := ListNames(ctx, env, location, name+"-")
+	if err != nil {
+		return names, err
+	}
+
+	prefix := series{name: name}.changesPrefix()
+	changes, err := listAtStartup(ctx, env, location, prefix, prefix+since.Add(-listMargin).UTC().Format(timeLayout))
+	for _, f := range changes {
 		names = append(names, f.Name)
 	}
 	return names, err

@@ -241,7 +241,8 @@ func (c *Cluster) Objections() []logsigner.Objection {
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
 // Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
-// The errors are those of logsigner.Objections.Overrule. wire.OverruleBackups sets aside the cause of BehindBackups.
+// The errors are those of logsigner.Objections.Overrule. wire.OverruleBackups sets aside the cause of BehindBackups, on this node
+// alone. It needs no leader.
 func (c *Cluster) Overrule(witness string) error {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -249,7 +250,7 @@ func (c *Cluster) Overrule(witness string) error {
 	}
 	defer release()
 
-	if witness == wire.OverruleBackups && c.BehindBackups() != nil {
+	if witness == wire.OverruleBackups && c.backupCheck.isBehind() {
 		return c.overruleBackups()
 	}
 	return c.objections.Overrule(witness)

@@ -148,9 +148,9 @@ type Config struct {
 	// founds one only while that is true here, or at another founding member.
 	FoundingRequested func() bool
 
-	// ListBackups returns the names of the backup files. A sole voter calls it at its start, and stops writing if its data end
-	// earlier. It may be nil.
-	ListBackups func(ctx context.Context) ([]string, error)
+	// ListBackups returns the names of the backup files. A voter calls it at its start, and is held if its data end earlier. Unless
+	// series is empty, only the files of that series that are dated after since are needed. It may be nil.
+	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
 	// Runs tells the files of a drill from those of a lost past. Without it, the node is not compared with its backups.
 	Runs *lastbackup.Runs

@@ -94,6 +94,7 @@ func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startu
 
 	reply, err := c.duplicates.HandleHello(from, request)
 	reply.LeftBehind = leftBehind
+	reply.Forgot = c.BehindBackups() != nil && !c.participation.HasStarted()
 	return reply, err
 }
 

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -14,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -141,6 +144,81 @@ func TestBackupIsRestored(t *testing.T) {
 			restored.mustHavePassports("n1", append(all[:len(all):len(all)], p)...)
 		})
 	}
+}
+
+// Each restored voter draws a random term. The far voter is the one with the highest, and its votes come after each election is
+// decided. Unless the others have adopted its term, it deposes every leader.
+func TestRestoredVotersAgreeOnLeaderAcrossDistance(t *testing.T) {
+	const restores, maxElections = 30, 4
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		data := f.backup()
+		f.halt()
+
+		var elections []int
+		for range restores {
+			elections = append(elections, electionsAfterRestore(t, data))
+		}
+		t.Logf("elections: %v", elections)
+		if most := slices.Max(elections); most > maxElections {
+			t.Errorf("a restore needed %d elections, want at most %d", most, maxElections)
+		}
+	})
+}
+
+// electionsAfterRestore restores three voters, of which one is 50 ms away, and counts the terms that have a leader in their first 10 s.
+func electionsAfterRestore(t *testing.T, backup []byte) int {
+	var said operatorMessages
+	f := newFleet(t, 3, newNet(), func(_ string, c *Config) { c.onEvent = said.add })
+	defer f.halt()
+
+	var far string
+	var highest uint64
+	for _, s := range f.servers {
+		s.onDisk()
+		if err := s.restore(t.Context(), bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		if term := s.storedTerm(); term > highest {
+			far = s.name
+			highest = term
+		}
+	}
+
+	for _, s := range f.servers {
+		if s.name != far {
+			f.net.delay(s.name, far, 25*time.Millisecond)
+			f.net.delay(far, s.name, 25*time.Millisecond)
+		}
+		s.start()
+	}
+	time.Sleep(10 * time.Second)
+
+	said.mu.Lock()
+	leaders := slices.DeleteFunc(slices.Clone(said.all), func(what string) bool { return !strings.Contains(what, "leads in term") })
+	said.mu.Unlock()
+	slices.Sort(leaders)
+	count := len(slices.Compact(leaders))
+
+	if n := f.server(far).node(); n == nil || n.Ready() != nil {
+		t.Errorf("after %d elections, want the far voter ready: %s", count, f.server(far).describe())
+	}
+	return count
+}
+
+// storedTerm returns the Raft term of a stopped node.
+func (s *server) storedTerm() uint64 {
+	log, err := openQuickLog(filepath.Join(s.dir, "raft", raftlog.FileName))
+	if err != nil {
+		s.f.t.Fatal(err)
+	}
+	defer log.Close()
+
+	term, err := log.GetUint64(raftlog.KeyCurrentTerm)
+	if err != nil {
+		s.f.t.Fatal(err)
+	}
+	return term
 }
 
 // A member of a running registry was restored from a backup. It has forgotten what it acknowledged since, so

@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
@@ -163,12 +162,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
-	c.backupCheck.logEnd = logEnd
-	c.backupCheck.wasSole = logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), cfg.Name)
-	if c.backupCheck.wasSole && c.needsBackupCheck() {
-		c.backupCheck.running = make(chan struct{})
-		life.Go(c.compareAtStart)
-	}
+	c.startBackupCheck(logEnd, ready.TakesPart)
 	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch answers the calls of other nodes
 
 	c.startLocalLoops(filter)

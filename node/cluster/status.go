@@ -220,11 +220,11 @@ func (c *Cluster) checkServesReads() error {
 	if err := c.data.State.Damage(); err != nil {
 		return errtext.Private(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
 	}
-	if !c.participation.HasStarted() {
-		return c.startupCheckPendingError()
-	}
 	if err := c.backupCheck.err(); err != nil {
 		return err
+	}
+	if !c.participation.HasStarted() {
+		return c.startupCheckPendingError()
 	}
 	return c.freshness.checkBounded()
 }

@@ -151,19 +151,25 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 		return err
 	}
 
-	storedTerm, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
-	if err != nil && !notFound(err) {
+	if err := b.data.raiseTerm(admission.Term); err != nil {
 		return err
-	}
-	if storedTerm < admission.Term {
-		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, admission.Term); err != nil {
-			return err
-		}
 	}
 
 	// The identity record, which marks the data as this node's and clears the rolled-back flag, is written last. After a
 	// crash before this write, the node asks for admission again.
 	return b.data.setIdentity(admission.Term)
+}
+
+// raiseTerm stores term as the node's Raft term, unless the stored one is higher. Raft must not be running.
+func (d *Data) raiseTerm(term uint64) error {
+	stored, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
+	if err != nil && !notFound(err) {
+		return err
+	}
+	if stored >= term {
+		return nil
+	}
+	return d.Log.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 
 // findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
@@ -277,9 +283,7 @@ func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) Answer {
 		return reply
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
-	defer cancel()
-	reply.refused = b.others.Call(ctx, p.Name, peerrpc.MethodAdmit, AdmitRequest{Process: b.others.Process}, &reply.admission)
+	reply.admission, reply.refused = b.others.Admit(ctx, p.Name)
 	reply.admitted = reply.refused == nil
 	return reply
 }

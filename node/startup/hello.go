@@ -2,6 +2,7 @@ package startup
 
 import (
 	"github.com/dcann/dcann/node/peerrpc"
+	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/node/state"
 )
 
@@ -49,6 +50,8 @@ type HelloReply struct {
 
 	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is asking the node to found the registry
 	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
+
+	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
 }
 
 // Introduce builds the reply to a hello from the node named from.
@@ -66,6 +69,9 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
+	if restored != nil {
+		answer.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
+	}
 	if answer.HasRun {
 		answer.Voters = o.voters()
 		_, answer.Changed = o.data.CommittedMembers()

@@ -54,6 +54,15 @@ func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer 
 	return answer
 }
 
+// Admit asks the named node to admit this one. It succeeds only at a leader, and only once this node has no vote.
+func (o *Others) Admit(ctx context.Context, name string) (reply AdmitReply, err error) {
+	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+	defer cancel()
+
+	err = o.Call(ctx, name, peerrpc.MethodAdmit, AdmitRequest{Process: o.Process}, &reply)
+	return reply, err
+}
+
 // Greeting is a function that sends a hello to another node. There are two: one for the time before Raft starts, and
 // one, in package cluster, for the time while it runs.
 type Greeting func(context.Context, peerrpc.Peer) Answer

@@ -34,6 +34,11 @@ type restoreRecord struct {
 	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 
+// sameBackup reports whether other, which may be nil, was restored to the same state as r.
+func (r *restoreRecord) sameBackup(other *restoreRecord) bool {
+	return other != nil && other.Index == r.Index && other.Hash == r.Hash
+}
+
 // restoreIDBytes is the length of restoreRecord.Life in bytes.
 const restoreIDBytes = 16
 

@@ -24,11 +24,15 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 	}
 
 	for {
-		with, waitingFor, err := b.checkPeersRestored(ctx, local)
+		replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
+		with, waitingFor, err := b.checkPeersRestored(local, replies)
 		if err != nil {
 			return err
 		}
 		if with != nil {
+			if err := b.data.raiseTerm(highestTerm(local, replies)); err != nil {
+				return err
+			}
 			return b.data.recordRestoredMembers(local, with)
 		}
 
@@ -39,22 +43,29 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 	}
 }
 
-// checkPeersRestored polls all members once. If this node may start Raft, with maps the name of each node that it
+// highestTerm returns the highest term among the peers that were restored from the same backup. Each restore draws a random term,
+// and all must start in the same one. A leader of hashicorp/raft that meets a higher term steps down without adopting it, so a
+// distant voter with the highest term, whose votes always come too late, would depose each leader.
+func highestTerm(local *restoreRecord, replies []Answer) (term uint64) {
+	for _, reply := range replies {
+		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
+			term = max(term, reply.Hello.Term)
+		}
+	}
+	return term
+}
+
+// checkPeersRestored judges one poll of all members. If this node may start Raft, with maps the name of each node that it
 // starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
 // that are missing. The error's kind is Invalid when waiting does not help.
-func (b *startup) checkPeersRestored(ctx context.Context,
-	local *restoreRecord) (with map[string][]byte, waitingFor, err error) {
+func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.Life}
-	replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
-	fromSameBackup := func(remote *restoreRecord) bool {
-		return remote != nil && remote.Index == local.Index && remote.Hash == local.Hash
-	}
 
 	// If a peer has already started and lists this node's restore ID, that peer has checked all members, so this node may
 	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
 	for _, reply := range replies {
 		remote := reply.Hello.Restored
-		sameBackup := reply.Err == nil && reply.Hello.HasRun && fromSameBackup(remote)
+		sameBackup := reply.Err == nil && reply.Hello.HasRun && local.sameBackup(remote)
 		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
 			return remote.With, nil, nil
 		}
@@ -73,12 +84,12 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 			missing.Add(name, reply.Err)
 		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
-		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
+		case remote != nil && remote.With == nil && !local.sameBackup(remote): // waiting too, but with another backup
 			return nil, nil, registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
 				b.cfg.Name, name, local.Index, remote.Index)
-		case !fromSameBackup(remote) || remote.With != nil: // never restored, or started without this node
+		case !local.sameBackup(remote) || remote.With != nil: // never restored, or started without this node
 			return nil, nil, errRestoredAlone(name, b.cfg.Name)
 		default:
 			with[name] = remote.Life

@@ -31,7 +31,7 @@ type Overrule struct {
 	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups stands for the backup files that have later writes than a sole voter.
+// OverruleBackups stands for the backup files that have later writes than a voter.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.

@@ -39,6 +39,8 @@ type CheckedData interface {
 // last entry that each other member has applied: its high-water mark (startup.Reach). A starting node sends the others a hello, a
 // call outside Raft, and each reply contains the starting node's mark. If its data end before that mark, they were rolled back.
 //
+// The peers that know the mark may all be down. So the check does not pass while the node's own backups go past its data.
+//
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
 type StartupCheck struct {
 	Settings
@@ -49,6 +51,10 @@ type StartupCheck struct {
 	Data     CheckedData
 	AskKnown func(context.Context, startup.Greeting) []startup.Answer // greets all known nodes
 	Hello    startup.Greeting
+	Admit    func(ctx context.Context, name string) (startup.AdmitReply, error)
+
+	// BehindBackups waits until the node is compared with its backups, and reports whether they contradict its data.
+	BehindBackups func() bool
 }
 
 // Run asks the other nodes until a majority has answered, and reports whether the check has passed. It returns false if the
@@ -62,10 +68,20 @@ func (s *StartupCheck) Run() (passed bool) {
 			return false
 		}
 
-		voters := startup.VotersAmong(s.Raft.Members())
 		_, configIndex := s.Data.CommittedMembers()
-		if majorityAnswered(s.Name, latestVoters(voters, configIndex, answers), answers) {
+		voters := latestVoters(startup.VotersAmong(s.Raft.Members()), configIndex, answers)
+		held := s.BehindBackups()
+		if !held && majorityAnswered(s.Name, voters, answers) {
 			return true
+		}
+
+		// A demotion that the other voters cannot commit would keep this node from voting even after an overrule.
+		const nobody = ""
+		if held && majorityAnswered(nobody, voters, answers) {
+			if err := s.requestAdmission(answers); err != nil {
+				s.Life.Fail(err)
+				return false
+			}
 		}
 
 		if !s.Life.Sleep(startup.Poll) {
@@ -93,6 +109,25 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error
 		}
 	}
 	return answers, nil
+}
+
+// requestAdmission is for a node that is behind its backups. It returns ErrRolledBack once a leader has taken the node's vote, and nil
+// if none has. Until then the data are not marked as rolled back, because the files may be a drill's, and an operator can overrule them.
+func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
+	for _, answer := range answers {
+		if answer.Err != nil || !answer.Hello.HasRun {
+			continue
+		}
+		if _, err := s.Admit(s.Life.Context(), answer.Peer.Name); err != nil {
+			continue
+		}
+
+		if err := s.Data.MarkForgot(); err != nil {
+			return err
+		}
+		return ErrRolledBack
+	}
+	return nil
 }
 
 // markRolledBack handles an answer which shows that this node once had newer data. It returns the error to fail with.

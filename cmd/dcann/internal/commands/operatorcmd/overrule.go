@@ -28,8 +28,8 @@ Run the command on a voter. The registry then ignores that witness's unproven cl
 witness cosigns the log again. You cannot overrule a witness that presents a conflicting checkpoint
 signed with the log's own key.
 
-A registry's only voter also stops if its backups have later writes than its data. If those files are
-a drill's or forged, give the word "backups" as WITNESS.`,
+A voter also stops if its backups have later writes than its data. If those files are a drill's or
+forged, give the word "backups" as WITNESS, on each voter that says so. This needs no leader.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.Exactly("WITNESS"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
@@ -44,6 +44,9 @@ a drill's or forged, give the word "backups" as WITNESS.`,
 		q := wire.Overrule{Witness: args[0]}
 		if err := op.Call(ctx, http.MethodPost, wire.PathOverrule, q, nil); err != nil {
 			return err
+		}
+		if q.Witness == wire.OverruleBackups {
+			return a.Did(map[string]string{"overruled": q.Witness}, "this node ignores the later backups that it has found, and continues")
 		}
 		return a.Did(map[string]string{"overruled": q.Witness},
 			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", text.Visible(q.Witness))

@@ -109,7 +109,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	return nil
 }
 
-// forecast checks the node's files. It warns of a sole voter that is behind its backups, and of an empty node that will wait for
+// forecast checks the node's files. It warns of a voter that is behind its backups, and of an empty node that will wait for
 // its operator, although no setting says so.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
@@ -137,7 +137,9 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 	}
 	if dir := s.Backups.Dir; dir != "" {
 		env := backupflags.Env(s.Session, s.Backups)
-		c.ListBackups = func(ctx context.Context) ([]string, error) { return backups.ListNames(ctx, env, dir, "") }
+		c.ListBackups = func(ctx context.Context, series string, since time.Time) ([]string, error) {
+			return backups.ListNodeNames(ctx, env, dir, series, since)
+		}
 		c.CheckFounding = func(ctx context.Context) error {
 			if err := backups.CheckNoRegistry(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {
 				return err
