@@ -30,7 +30,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	}
 	defer in.Close()
 
-	var beside []backups.ChangeFile
+	usesBeside := false
 	done, err := r.install(ctx, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
 		own := PresentTimeline(st.Timelines())
 		if r.Timeline != "" && r.Timeline != own {
@@ -46,45 +46,39 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}
 
+		changes := given.Changes
 		switch {
 		case r.NoChanges:
 			return nil, nil
 		case len(r.Changes) == 0:
-			beside = slices.DeleteFunc(around.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own || f.Last <= h.Index })
-			if len(beside) > 0 && !r.Until.IsZero() {
-				return beside, nil
-			}
-			if later, found := r.laterInBackupDir(ctx, own, h.Index, beside); found {
-				beside = nil // they are not the cause
-				return nil, fmt.Errorf("nothing was restored, because backup-dir has later changes, such as %s. To restore them too, "+
-					"add --changes %s, and give every voter the same files. To lose them, add --no-changes", later.Path(), r.BackupDir)
-			}
-			return beside, nil
+			changes = slices.DeleteFunc(around.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own || f.Last <= h.Index })
 		case r.Timeline != "":
-			return slices.DeleteFunc(given.Changes, func(f backups.ChangeFile) bool { return f.Timeline != own }), nil
+			changes = slices.DeleteFunc(changes, func(f backups.ChangeFile) bool { return f.Timeline != own })
 		}
-		return given.Changes, nil
+
+		if err := r.checkBackupDir(ctx, extentOf(own, h, changes), backups.Catalog{}); err != nil {
+			return nil, err
+		}
+		usesBeside = len(r.Changes) == 0 && len(changes) > 0
+		return changes, nil
 	})
 	ofChanges := err != nil && ctx.Err() == nil && !errors.Is(err, errUnknownKey) && !errors.Is(err, errTooLate)
-	if ofChanges && len(beside) > 0 {
+	if ofChanges && usesBeside {
 		err = fmt.Errorf("%w. To restore the backup without the change files beside it, add --no-changes", err)
 	}
 	return done, err
 }
 
-// laterInBackupDir looks in the node's backup-dir for a change file of a timeline that goes past an index and past the given files.
-// A restore never takes such a file unasked, because each voter may have others, and all must reach the same state.
-func (r *Restore) laterInBackupDir(ctx context.Context, timeline string, index uint64,
-	given []backups.ChangeFile) (_ backups.ChangeFile, found bool) {
-	for _, f := range given {
-		index = max(index, f.Last)
-	}
-	for _, f := range r.ListBackupDir(ctx, backups.Catalog{}).Changes {
-		if f.Timeline == timeline && f.Last > index {
-			return f, true
+// extentOf describes how far a named backup and its change files reach.
+func extentOf(timeline string, h archive.Header, changes []backups.ChangeFile) backups.Timeline {
+	t := backups.Timeline{ID: timeline, Owner: strings.TrimSuffix(backups.RegistrySeries(h.Country, ""), "-"), Index: h.Index, Last: h.Created}
+	for _, f := range changes {
+		t.Index = max(t.Index, f.Last)
+		if f.Time.After(t.Last) {
+			t.Last = f.Time
 		}
 	}
-	return backups.ChangeFile{}, false
+	return t
 }
 
 // listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.

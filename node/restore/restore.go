@@ -65,19 +65,19 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 		return plan, err
 	}
 
-	if r.Until.IsZero() {
-		if later, found := r.laterInBackupDir(ctx, plan.Timeline.ID, plan.Timeline.Index, nil); found {
-			r.Say("WARNING: backup-dir has later changes, such as %s, which are left out. To restore them too, add --changes %s, "+
-				"and give every voter the same files", later.Path(), r.BackupDir)
-		}
-	}
-
 	if err := r.ReadKeys(); err != nil {
 		return plan, err
 	}
 	if err := r.rankStaleBackups(ctx, &plan); err != nil {
 		return plan, err
 	}
+
+	given := plan.Timeline
+	given.Index = max(given.Index, plan.Backups[0].Index) // the name of a stale backup has none
+	if err := r.checkBackupDir(ctx, given, plan.Catalog); err != nil {
+		return plan, err
+	}
+
 	if len(r.KeyFiles) > 0 {
 		plan.PreferEncrypted()
 	}

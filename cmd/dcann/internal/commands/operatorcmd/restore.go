@@ -32,6 +32,7 @@ type restoreOptions struct {
 	changes    []string
 	noChanges  bool
 	unverified bool
+	ignoreDir  bool
 	trust      restore.Trust
 }
 
@@ -47,8 +48,11 @@ node still has its data, see dcann cluster recover instead. disaster.md in the m
 
 The command unpacks the full backup that leads to the latest recovery point, and replays all nodes'
 change files, verifying the state hash after each. A failed restore leaves nothing behind. If you
-name a single backup, the change files beside it are replayed too, or else those of --changes. If
-backup-dir has later ones, you must choose between --changes and --no-changes.
+name a single backup, the change files beside it are replayed too, or else those of --changes.
+
+If the node's backup-dir has later writes than the files that you name, the command fails. Add
+--changes to restore those writes too, or --ignore-backup-dir to lose them. Every voter must restore
+the same files. A plan and a test restore only warn.
 
 The last checkpoint in the files must be signed by a key that you trust: the node's checkpoint key,
 or one from the policies that follow from its policy file, from its root zone, or from --trust. The
@@ -74,6 +78,7 @@ To add a node to a running cluster, you need no backup: joining copies all data.
 	f.StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
 	f.StringArrayVar(&o.changes, "changes", nil, "also use the files in this `directory` or bucket; can be repeated")
 	f.BoolVar(&o.noChanges, "no-changes", false, "restore the named backup alone, without the change files beside it")
+	f.BoolVar(&o.ignoreDir, "ignore-backup-dir", false, "restore SOURCE even if backup-dir has later writes, and lose those")
 	f.StringVar(&a.TrustFile, "trust", "",
 		"trust `file` that the registry had published, or the keys from its log lines, separated by commas")
 	f.BoolVar(&o.unverified, "unverified", false, "restore files that no trusted checkpoint proves; they may be forged")
@@ -126,7 +131,10 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if err := o.Locate(backupSettings, args); err != nil {
 		return config, err
 	}
-	if o.Rehearsing { // a test of certain files loses nothing
+	if o.ignoreDir && len(args) == 0 {
+		return config, errtag.Usagef("--ignore-backup-dir needs another SOURCE: name the directory, the bucket or the backup to restore")
+	}
+	if o.ignoreDir || o.Rehearsal.Unattended { // a scheduled test judges its files by their age
 		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {

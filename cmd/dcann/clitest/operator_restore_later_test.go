@@ -1,0 +1,81 @@
+package clitest
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// The job that copies backups off the server stopped early. In each form, a restore from the copies fails until the operator has chosen.
+func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		full := n.backup()
+		copied := n.writeAndBackUpChanges().File
+		copiedAt := time.Now().Truncate(time.Second).Format(time.RFC3339)
+		time.Sleep(5 * time.Second)
+		last := n.writeAndBackUpChanges().File
+		lastFull := n.backup()
+		time.Sleep(5 * time.Second)
+		now := time.Now().Format(time.RFC3339)
+
+		copies := n.dirWith(full, copied)
+		named := filepath.Join(copies, filepath.Base(full))
+		onlyFull := n.dirWith(full)
+		withChanges := n.dirWith(full, copied, last)
+		timeline := regexp.MustCompile(`Z-(\w{12})-`).FindStringSubmatch(filepath.Base(full))[1]
+		withOtherTimeline := filepath.Dir(n.forged(strings.Replace(lastFull, timeline, "0123456789ab", 1), nil))
+
+		argsWith := func(backupDir string, args ...string) []string {
+			args = n.restoreArgs(args...)
+			writeText(t, args[2], textOf(args[2])+"backup-dir: "+backupDir+"\n")
+			return args
+		}
+		restore := func(backupDir string, args ...string) commandResult {
+			code, stdout, stderr := n.run(t.Context(), argsWith(backupDir, args...)...)
+			return commandResult{t: t, code: code, stdout: stdout, stderr: stderr}
+		}
+
+		ofCopies := n.stateHash("backup", "show", copied)
+		ofLast := n.stateHash("backup", "show", last)
+		for form, args := range map[string][]string{
+			"a directory":             {copies},
+			"two directories":         {onlyFull, "--changes", copies},
+			"a directory, by time":    {copies, "--until", now},
+			"a directory, by name":    {copies, "--timeline", timeline},
+			"a backup":                {named},
+			"a backup and its change": {filepath.Join(onlyFull, filepath.Base(full)), "--changes", copies},
+			"a backup, by time":       {named, "--until", now},
+		} {
+			t.Log(form)
+			restore(withChanges, args...).expect(program.ExitRefused, "nothing was restored", filepath.Base(last),
+				"--changes "+withChanges, "--ignore-backup-dir")
+			if got := n.stateHash(argsWith(withChanges, slices.Concat(args, []string{"--changes", withChanges})...)...); got != ofLast {
+				t.Errorf("%s with --changes: got the hash %s, want %s", form, got, ofLast)
+			}
+			if got := n.stateHash(argsWith(withChanges, slices.Concat(args, []string{"--ignore-backup-dir"})...)...); got != ofCopies {
+				t.Errorf("%s with --ignore-backup-dir: got the hash %s, want %s", form, got, ofCopies)
+			}
+		}
+
+		// Later writes may also be in a full backup, or in the timeline of a later restore.
+		for _, backupDir := range []string{n.dirWith(lastFull), withOtherTimeline} {
+			restore(backupDir, copies).expect(program.ExitRefused, "--changes "+backupDir)
+			restore(backupDir, named).expect(program.ExitRefused, "name "+backupDir+" in place of this backup")
+		}
+
+		// Nothing is lost here, or the operator has chosen already.
+		restore(withChanges, copies, "--plan").expect(program.ExitOK, "WARNING: backup-dir has later changes")
+		restore(withChanges, copies, "--rehearse", t.TempDir()).expect(program.ExitOK, "WARNING: backup-dir has later changes")
+		restore(withChanges, copies, "--until", copiedAt).expect(program.ExitOK, "!later changes")
+		restore(withOtherTimeline, copies, "--timeline", timeline).expect(program.ExitOK, "!later changes")
+		restore(copies, withChanges).expect(program.ExitOK, "!later changes")
+		restore(n.file("unmounted"), copies).expect(program.ExitOK, "backup-dir cannot be listed")
+		restore(withChanges, "--ignore-backup-dir").expect(program.ExitUsage, "needs another SOURCE")
+	})
+}

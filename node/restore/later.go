@@ -1,0 +1,72 @@
+package restore
+
+// This file compares the files of a restore with those in the node's backup-dir.
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"time"
+
+	"github.com/dcann/dcann/internal/backups"
+)
+
+// checkBackupDir returns an error if backup-dir has writes that the given files lack. A restore never takes those unasked, because
+// each voter may have other files, and all must reach the same state. A plan and a test restore lose nothing, and only warn.
+//
+// given says how far the files reach. listed has any files that the restore has considered already.
+func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, listed backups.Catalog) error {
+	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
+		return nil
+	}
+	later, continues := r.findLater(given, r.ListBackupDir(ctx, listed).Of(given.Owner+"-"))
+	if later == "" {
+		return nil
+	}
+
+	take := "add --changes " + r.BackupDir
+	if r.File != "" && !continues {
+		take = "name " + r.BackupDir + " in place of this backup"
+	}
+	advice := fmt.Sprintf("backup-dir has later changes, such as %s. To restore them too, %s, and give every voter the same files. "+
+		"To lose them, add --ignore-backup-dir", later, take)
+
+	if r.PlanOnly || r.Trust.Test {
+		r.Say("WARNING: %s", advice)
+		return nil
+	}
+	return fmt.Errorf("nothing was restored, because %s", advice)
+}
+
+// findLater returns the path of a stored file with writes that the given files lack, or "". continues is true if the change files of
+// their timeline have all such writes.
+func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later string, continues bool) {
+	// Only the time tells how far another timeline has got, or a stale backup.
+	isDatedLater := func(timeline string, made time.Time) bool {
+		isChosen := r.Timeline == "" || r.Timeline == timeline
+		isWanted := r.Until.IsZero() || !made.After(r.Until)
+		return isChosen && isWanted && made.After(given.Last)
+	}
+
+	reach := given.Index
+	for _, f := range stored.Changes {
+		switch {
+		case f.Timeline != given.ID && isDatedLater(f.Timeline, f.Time):
+			return f.Path(), false
+		case f.Timeline == given.ID && f.Last > reach:
+			later = f.Path()
+			reach = f.Last
+		}
+	}
+
+	for _, b := range stored.Backups {
+		isLater := b.Index > reach
+		if b.Timeline != given.ID || b.Index == 0 {
+			isLater = isDatedLater(b.Timeline, b.Time) && b.Name != path.Base(r.File)
+		}
+		if isLater {
+			return b.Path(), false
+		}
+	}
+	return later, true
+}
