@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -96,6 +97,34 @@ func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 			return description
 		}, noLeader)
 		e.expectExit(3, "was restored or recovered", e.words("%s %s --retry 5s", zoneEntry, balancer)...)
+	})
+}
+
+// The URL in the file of --from is asked unless --registry or DCANN_REGISTRY names another, and is checked if it is not asked.
+func TestTrustFromAsksURLOfFile(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		plain := p.mustRun("trust", "--retry", "2m") + "\n"
+		withURL := func(url string) string { return strings.Replace(plain, "\n", " "+url+"\n", 1) }
+		trust := func(url string, args ...string) commandResult {
+			args = append([]string{"trust", "--retry", "0", "--from", p.writeFile("old.txt", withURL(url))}, args...)
+			code, stdout, stderr := p.run(t.Context(), args...)
+			if code == program.ExitOK && strings.TrimSpace(stdout) != strings.TrimSpace(withURL(url)) {
+				t.Errorf("got the file %q, want %q", stdout, withURL(url))
+			}
+			return commandResult{t: t, code: code, stdout: stdout, stderr: stderr}
+		}
+
+		lost := "http://" + freeAddress(t)
+		other, _ := devNode(t)
+		trust(lost).expect(program.ExitOK, "WARNING: the output keeps the URL "+lost)
+		trust(other).expect(program.ExitOK, "it states another log")
+
+		p.env = slices.DeleteFunc(p.env, func(variable string) bool { return strings.HasPrefix(variable, "DCANN_REGISTRY=") })
+		trust(address).expect(program.ExitOK, "!WARNING")
+		trust(lost, "--registry", address).expect(program.ExitOK, "does not serve this log")
+		trust(lost).expect(program.ExitUnavailable, strings.TrimPrefix(lost, "http://"))
 	})
 }
 

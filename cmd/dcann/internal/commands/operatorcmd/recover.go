@@ -42,8 +42,8 @@ this node are lost. Never restart the lost nodes with their old data.
   2. Run this command on the most up-to-date node, and start it. It becomes the leader.
   3. For each other node, run dcann cluster reset, start it, and run dcann cluster join.
   4. The registry's signed log now has a new name (origin). In a federation, send the board the
-     output of dcann zone entry. Otherwise, send the output of dcann trust --from D/trust.txt to
-     witnesses and users.
+     output of dcann zone entry. Otherwise, send the output of dcann trust --from D/trust.txt
+     --registry URL to witnesses and users.
 
 Recover only one node: recovering two creates two separate registries. The command first probes the
 other known nodes for a few seconds. It refuses to run if a majority of the voters is reachable,
@@ -112,4 +112,4 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 
 // newLogAdvice says how to get clients to accept the log that a restore or a recovery begins.
 const newLogAdvice = "once the registry runs, first resubmit any lost policies. In a federation, then send the board the output of " +
-	"dcann zone entry. Otherwise, send the output of dcann trust --from D/trust.txt to the registry's witnesses and users"
+	"dcann zone entry. Otherwise, send the output of dcann trust --from D/trust.txt --registry URL to the registry's witnesses and users"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -45,14 +45,16 @@ Without flags, it fetches the key, the witnesses and their quorum from the regis
 with the file that the operator has published elsewhere. With --key, it asks no node.
 
 To replace a published file after a restore or a key change, pass that file as --from, and write to a
-new file. The output then keeps its witnesses and quorum, whatever a node says, and replaces only
-this country's log lines. During a key change, give --key twice.
+new file. The command asks the URL in that file, unless you give --registry. The output keeps the
+file's witnesses and quorum, whatever a node says, and replaces only this country's log lines. A file
+without witnesses gets the registry's. The command fails if the file's quorum is weaker than the
+registry's, or needs witnesses that the registry does not ask. During a key change, give --key twice.
 
 The leader confirms that the log is current. If there is no leader within --retry, the command
 prints the nodes' last log with a warning, as it does for a new log that has no checkpoint yet. It
 fails if a restored node has not started its new log.`,
 		Example: `  dcann trust > trust.txt
-  dcann trust --from D/trust.txt > next-trust.txt
+  dcann trust --from D/trust.txt --registry https://n1.fr.example > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
@@ -66,7 +68,12 @@ fails if a restored node has not started its new log.`,
 	return c
 }
 
-var hasWitness = regexp.MustCompile(`(?m)^\s*witness\s`)
+// statedLog is what the flags or a node say about a log.
+type statedLog struct {
+	keys       []string
+	witnesses  string // a node's lines of a trust file; may be empty
+	checkpoint string // the node's latest, with its cosignatures; empty if no leader has confirmed one
+}
 
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
@@ -80,73 +87,108 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 		if logs := file.Logs(); len(logs) == 1 && len(opts.keys) > 0 {
 			opts.origin = cmp.Or(opts.origin, logs[0].Origin)
 		}
+		if urls := registryURLs(file.Trust); len(urls) > 0 && !s.Command.Flags().Changed("registry") {
+			s.Registry = strings.Join(urls, ",")
+		}
 	}
 
-	keys, witnesses, err := describeLog(ctx, opts)
+	log, err := describeLog(ctx, opts)
 	if err != nil {
 		return err
 	}
 
 	var file string
 	if old != nil {
-		file, err = replaceLogs(string(old), keys)
+		file, err = replaceLogs(string(old), log.keys)
 	} else {
-		file, err = firstTrust(keys, witnesses)
+		file, err = firstTrust(log.keys, log.witnesses)
 	}
 	if err != nil {
 		return program.ConfigError(err)
 	}
 
+	askedNode := len(opts.keys) == 0
 	var notes []string
-	if len(opts.keys) == 0 {
+	if askedNode && old != nil {
+		var added bool
+		if file, added, err = fitQuorum(file, log); err != nil {
+			return err
+		}
+		if added {
+			s.Say("the file of --from lists no witness, so the output has the registry's witnesses and quorum. " +
+				"These lines lack the URLs that the voters' own file needs")
+		}
+		warnOfOtherURL(ctx, s, file, log.keys[0])
+	}
+	if askedNode {
 		notes = append(notes, "this key comes from the registry itself and is unverified: "+
 			"compare it with the one that its operator has published")
 	}
-	if old == nil && witnesses == "" {
+	if old == nil && log.witnesses == "" {
 		notes = append(notes, "the file requires no witness: to replace a file that does, pass that one as --from")
-	}
-	if witnesses != "" && old != nil && !hasWitness.Match(old) {
-		notes = append(notes, "WARNING: the registry has witnesses, but the file of --from lists none: pass the file that was published")
 	}
 	if notes != nil {
 		s.Say("%s", strings.Join(notes, "; "))
 	}
-	return s.Show(map[string]string{"key": keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.VisibleLines(file)) })
+	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.VisibleLines(file)) })
 }
 
-// describeLog returns the verifier keys that the flags describe. Without them, it returns the key that the registry states, and
-// its lines for the witnesses, which may be empty.
-func describeLog(ctx context.Context, opts *trustOptions) (keys []string, witnesses string, _ error) {
+// registryURLs returns the URLs in a trust file's log lines, unless it has the logs of several countries.
+func registryURLs(trust *proof.Trust) (urls []string) {
+	logs := trust.Logs()
+	for _, log := range logs {
+		if log.Country != logs[0].Country {
+			return nil
+		}
+		urls = append(urls, log.URLs...)
+	}
+	return slices.Compact(urls)
+}
+
+// warnOfOtherURL warns if the trust file has a URL for the log of key that does not serve it, as that of a lost server. It is no
+// error, because the public has no access yet during a restore.
+func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
+	_, rest, _ := strings.Cut(file, "log "+key)
+	url, _, _ := strings.Cut(rest, "\n")
+	url = strings.TrimSpace(url)
+	if url == "" || url == s.Registry {
+		return
+	}
+
+	about, err := describeNode(ctx, s, url)
+	if err == nil && key != about.CheckpointKey && key != about.NextCheckpointKey {
+		err = errors.New("it states another log")
+	}
+	if err != nil {
+		s.Say("WARNING: the output keeps the URL %s, which does not serve this log now: %v. "+
+			"If that server is gone, correct the URL before you publish the file", outbound.Shown(url), err)
+	}
+}
+
+// describeLog returns the log that the flags describe. Without them, it returns what the registry states.
+func describeLog(ctx context.Context, opts *trustOptions) (log statedLog, _ error) {
 	s := opts.session
 	if (len(opts.keys) == 0) != (opts.origin == "") {
-		return nil, "", errtag.Usagef("dcann trust needs both --key and --origin, or neither")
+		return log, errtag.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
 
 	for _, arg := range opts.keys {
 		key, err := verifierKey(s, arg, opts.origin)
 		if err != nil {
-			return nil, "", err
+			return log, err
 		}
-		keys = append(keys, key)
+		log.keys = append(log.keys, key)
 	}
-	if keys != nil {
-		return keys, "", nil
+	if log.keys != nil {
+		return log, nil
 	}
 
 	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	if err != nil {
-		return nil, "", err
+		return log, err
 	}
 	defer c.Close()
-	key, err := presentKey(ctx, s, c)
-	if err != nil {
-		return nil, "", err
-	}
-	about, err := c.Registry(ctx)
-	if err != nil {
-		return nil, "", err
-	}
-	return []string{key}, about.Witnesses, nil
+	return presentLog(ctx, s, c)
 }
 
 func verifierKey(s *program.Session, arg, origin string) (string, error) {
@@ -162,45 +204,47 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	return key, program.ConfigError(err)
 }
 
-// presentKey returns the key of the log that a registry signs now. A restored node states the key of the ended log until its
+// presentLog returns the log that a registry signs now. A restored node states the key of the ended log until its
 // first leader begins the new one. A linearizable read, as c makes them, waits for that leader.
-func presentKey(ctx context.Context, s *program.Session, c *client.Client) (string, error) {
+func presentLog(ctx context.Context, s *program.Session, c *client.Client) (statedLog, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
-		return unconfirmedKey(ctx, s, fmt.Errorf("%w. dcann cluster status says why, as when its witnesses are down", err))
+		return unconfirmedLog(ctx, s, fmt.Errorf("%w. dcann cluster status says why, as when its witnesses are down", err))
 	}
 	if err != nil {
-		return "", err
+		return statedLog{}, err
 	}
 
 	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
 	if err != nil {
 		err = fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err)
 		if errors.Is(err, registry.Unavailable) {
-			return unconfirmedKey(ctx, s, err)
+			return unconfirmedLog(ctx, s, err)
 		}
-		return "", err
+		return statedLog{}, err
 	}
 	present, err := b.Checkpoint()
 	if err != nil {
-		return "", err
+		return statedLog{}, err
 	}
 
 	if !strings.HasPrefix(key, present.Origin+"+") {
 		if key, err = c.CheckpointKey(ctx); err != nil {
-			return "", err
+			return statedLog{}, err
 		}
 	}
 	if !strings.HasPrefix(key, present.Origin+"+") {
-		return "", registry.Errorf(registry.Unavailable, "the registry signs the log %s, but a node still states the key of another: "+
-			"try again", present.Origin)
+		return statedLog{}, registry.Errorf(registry.Unavailable,
+			"the registry signs the log %s, but a node still states the key of another: try again", present.Origin)
 	}
-	return key, nil
+
+	about, err := c.Registry(ctx)
+	return statedLog{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
-// unconfirmedKey returns the key of the latest log that the nodes state without a proof. One of them must rule out a pending
+// unconfirmedLog returns the latest log that the nodes state without a proof. One of them must rule out a pending
 // restore, and none may report one. All are queried, because a node from before a restore may still run.
-func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) (string, error) {
+func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (statedLog, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))
 	var work sync.WaitGroup
@@ -209,13 +253,14 @@ func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) 
 	}
 	work.Wait()
 
-	var key string
+	var key, witnesses string
 	var latestEpoch uint64
 	ruledOut := false
+	isNew := false
 	for i, about := range descriptions {
 		if about.RestorePending != nil {
 			if *about.RestorePending {
-				return "", fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader",
+				return statedLog{}, fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader",
 					unconfirmed, outbound.Shown(strings.TrimSpace(urls[i])))
 			}
 			ruledOut = true
@@ -224,23 +269,32 @@ func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) 
 		stated := cmp.Or(about.CheckpointKey, about.NextCheckpointKey)
 		origin, _, _ := strings.Cut(stated, "+")
 		if _, epoch := proof.SplitOrigin(origin); stated != "" && epoch >= latestEpoch {
+			if epoch > latestEpoch || witnesses == "" { // a read replica may know none
+				witnesses = about.Witnesses
+			}
 			key = stated
+			isNew = about.CheckpointKey == ""
 			latestEpoch = epoch
 		}
 	}
 
 	if ctx.Err() != nil {
-		return "", unconfirmed
+		return statedLog{}, unconfirmed
 	}
 	if key == "" {
-		return "", fmt.Errorf("%w. With --key and --origin, this command asks no node", unconfirmed)
+		return statedLog{}, fmt.Errorf("%w. With --key and --origin, this command asks no node", unconfirmed)
 	}
 	if !ruledOut {
-		return "", fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
+		return statedLog{}, fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
 	}
 
-	s.Say("WARNING: %v. This is the last log that these nodes know: if other nodes were restored, it has ended", unconfirmed)
-	return key, nil
+	if isNew && witnesses != "" {
+		s.Say("the registry's new log has no checkpoint until its witnesses cosign it, and they need this file for that. " +
+			"If they have it already, dcann cluster status says what is wrong, as when the witnesses are down")
+	} else {
+		s.Say("WARNING: %v. This is the last log that these nodes know: if other nodes were restored, it has ended", unconfirmed)
+	}
+	return statedLog{keys: []string{key}, witnesses: witnesses}, nil
 }
 
 // describeNode makes one request, since --retry has run out.

@@ -54,6 +54,20 @@ func replaceLogs(old string, keys []string) (string, error) {
 	return text.String(), err
 }
 
+// replaceQuorum returns the valid trust file old, which has no witnesses, with these lines in place of its quorum.
+func replaceQuorum(old, lines string) (string, error) {
+	var text strings.Builder
+	for line := range strings.Lines(old) {
+		if words := strings.Fields(line); len(words) > 0 && words[0] == "quorum" {
+			line = lines
+		}
+		text.WriteString(line)
+	}
+
+	_, err := proof.ParseTrust([]byte(text.String()))
+	return text.String(), err
+}
+
 // logLines returns a line for each key. url may be empty.
 func logLines(keys []string, url string) (lines string, _ error) {
 	for _, key := range keys {

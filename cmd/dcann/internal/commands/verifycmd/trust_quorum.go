@@ -1,0 +1,106 @@
+package verifycmd
+
+// This file compares the quorum of a trust file with the one that a registry collects.
+
+import (
+	"errors"
+	"maps"
+	"strings"
+
+	"github.com/dcann/dcann/registry/proof"
+)
+
+var (
+	errWeakerQuorum = errors.New("the file of --from has a weaker quorum than the registry: pass the file of the voters' setting " +
+		"'witnesses', or in a federation use dcann zone trust. If witnesses are gone for good, first remove them from the voters' file, " +
+		"and restart the voters")
+	errOtherWitnesses = errors.New("the file of --from requires witnesses that this node does not ask, so its users would reject " +
+		"all proofs. If you asked a read replica, ask a voter. Otherwise add the setting 'witnesses' to the voters, and restart them. " +
+		"If those witnesses are gone for good, pass a copy of the file without them, if need be with the line 'quorum none'")
+	errUnknownWitnesses = errors.New("witnesses cosign the registry's log, but neither the file of --from nor this node lists any: " +
+		"pass the file that was published, or ask a voter with --registry")
+)
+
+// fitQuorum returns a trust file that the registry's proofs can satisfy, and that requires no less than its voters do. That is file
+// itself, or file with the registry's witnesses added, if it has none. A node can thus only strengthen a file.
+func fitQuorum(file string, log statedLog) (fitted string, added bool, _ error) {
+	statedText, err := firstTrust(log.keys, log.witnesses)
+	if err != nil {
+		return "", false, err
+	}
+	stated, err := proof.ParseTrust([]byte(statedText))
+	if err != nil {
+		return "", false, err
+	}
+	own, err := proof.ParseTrust([]byte(file))
+	if err != nil {
+		return "", false, err
+	}
+
+	if len(own.Witnesses("")) == 0 {
+		isCosigned := strings.Count(log.checkpoint, "\n— ") > 1 // the first signature is the log's own
+		switch {
+		case !stated.IsQuorum(nil):
+			fitted, err = replaceQuorum(file, stated.QuorumLines())
+			return fitted, true, err
+		case log.witnesses == "" && isCosigned:
+			return "", false, errUnknownWitnesses
+		}
+		return file, false, nil
+	}
+
+	// The two files may call a witness by different names.
+	origin := stated.Logs()[0].Origin
+	statedNames := map[string]string{}
+	for _, w := range stated.Witnesses(origin) {
+		statedNames[w.Key] = w.Name
+	}
+
+	available := map[string]bool{}
+	for _, w := range own.Witnesses(origin) {
+		_, _, hasCosigned := w.Cosignature(log.checkpoint)
+		available[w.Name] = hasCosigned || statedNames[w.Key] != ""
+	}
+	if !own.IsQuorum(available) {
+		return "", false, errOtherWitnesses
+	}
+
+	q := quorums{own: own, stated: stated, statedNames: statedNames}
+	if own.QuorumLines() != stated.QuorumLines() && q.ownIsWeaker(own.Witnesses(origin), map[string]bool{}, map[string]bool{}) {
+		return "", false, errWeakerQuorum
+	}
+	return file, false, nil
+}
+
+// quorums are those of the operator's file and of the registry.
+type quorums struct {
+	own, stated *proof.Trust
+	statedNames map[string]string // by key
+}
+
+// ownIsWeaker reports whether some of the witnesses in rest, with those that have signed, make a quorum only in the operator's file.
+// ownSigned and statedSigned have the latter by each file's names.
+func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
+	if q.stated.IsQuorum(statedSigned) {
+		return false
+	}
+	if q.own.IsQuorum(ownSigned) {
+		return true
+	}
+
+	all := maps.Clone(ownSigned)
+	for _, w := range rest {
+		all[w.Name] = true
+	}
+	if !q.own.IsQuorum(all) {
+		return false
+	}
+
+	w := rest[0]
+	ownSigned[w.Name] = true
+	statedSigned[q.statedNames[w.Key]] = true
+	weaker := q.ownIsWeaker(rest[1:], ownSigned, statedSigned)
+	delete(ownSigned, w.Name)
+	delete(statedSigned, q.statedNames[w.Key])
+	return weaker || q.ownIsWeaker(rest[1:], ownSigned, statedSigned)
+}
