@@ -8,13 +8,13 @@ import (
 	"net/url"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/root"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/client"
@@ -107,13 +107,15 @@ func TestTrustFromAsksURLOfFile(t *testing.T) {
 		p := newPerson(t, address)
 		plain := p.mustRun("trust", "--retry", "2m") + "\n"
 		withURL := func(url string) string { return strings.Replace(plain, "\n", " "+url+"\n", 1) }
+		env := []string{"DCANN_REGISTRY=" + address}
 		trust := func(url string, args ...string) commandResult {
 			args = append([]string{"trust", "--retry", "0", "--from", p.writeFile("old.txt", withURL(url))}, args...)
-			code, stdout, stderr := p.run(t.Context(), args...)
-			if code == program.ExitOK && strings.TrimSpace(stdout) != strings.TrimSpace(withURL(url)) {
-				t.Errorf("got the file %q, want %q", stdout, withURL(url))
+			var stdout, stderr strings.Builder
+			code := root.Run(t.Context(), time.Now, args, strings.NewReader(""), &stdout, &stderr, env)
+			if code == program.ExitOK && stdout.String() != withURL(url) {
+				t.Errorf("got the file %q, want %q", &stdout, withURL(url))
 			}
-			return commandResult{t: t, code: code, stdout: stdout, stderr: stderr}
+			return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 		}
 
 		lost := "http://" + freeAddress(t)
@@ -121,7 +123,7 @@ func TestTrustFromAsksURLOfFile(t *testing.T) {
 		trust(lost).expect(program.ExitOK, "WARNING: the output keeps the URL "+lost)
 		trust(other).expect(program.ExitOK, "it states another log")
 
-		p.env = slices.DeleteFunc(p.env, func(variable string) bool { return strings.HasPrefix(variable, "DCANN_REGISTRY=") })
+		env = nil
 		trust(address).expect(program.ExitOK, "!WARNING")
 		trust(lost, "--registry", address).expect(program.ExitOK, "does not serve this log")
 		trust(lost).expect(program.ExitUnavailable, strings.TrimPrefix(lost, "http://"))
