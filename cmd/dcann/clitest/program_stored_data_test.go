@@ -206,7 +206,7 @@ func checkNamedNodeRestore(t *testing.T, _ string) {
 		code, stdout, stderr := n.run(t.Context(), args...)
 		return commandResult{t: t, code: code, stdout: stdout, stderr: stderr}
 	}
-	restore(alone).expect(program.ExitRefused, "backup-dir has later changes", "--changes "+n.backups, "--no-changes")
+	restore(alone).expect(program.ExitRefused, "backup-dir has later changes", "--changes "+n.backups, "--ignore-backup-dir")
 	restore("--changes", n.backups, alone).expect(program.ExitOK, "change files replayed")
 	restore("--no-changes", alone).expect(program.ExitOK, "!later changes")
 	restore("--plan", elsewhere).expect(program.ExitOK, "WARNING: backup-dir has later changes")
