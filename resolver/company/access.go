@@ -28,6 +28,7 @@ type Access struct {
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 
 	signed atomic.Pointer[grant.Grant] // the grant at the time of BindToSigner; nil without that call
+	signIn *grant.SignIn               // the sign-in that returned this Access, if any
 }
 
 // state is a snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
@@ -93,12 +94,19 @@ func (a *Access) Classes(location string) []string {
 // BindToSigner makes every call fail with grant.KeyGone once the key that signed the present grant has left the passport,
 // even if the holder keeps the grant by signing a successor. Call it on an Access that serves a browser's session, and end
 // the session on that error. Otherwise a stolen device keeps its session after the holder has removed it.
+//
+// An Access from Company.SignIn is bound to the key that signed in, since another device may have signed its grant. The
+// removal of that key takes effect when the resolver refreshes the passport.
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
 // checkSigner enforces BindToSigner for the grant in use. The gate itself checks the key that signed that grant.
 func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool) error {
 	signed := a.signed.Load()
-	if signed == nil || signed.Name == inUse.Name {
+	if signed == nil {
+		return nil
+	}
+	otherDevice := a.signIn != nil && a.signIn.KeyID != signed.KeyID
+	if signed.Name == inUse.Name && !otherDevice {
 		return nil
 	}
 
@@ -110,8 +118,15 @@ func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool
 	if holder.Record == nil { // the gate rejects a closed or moving passport, and says which it is
 		return nil
 	}
-	if _, err := signed.Verify(holder.Record); err != nil {
-		return grant.Errorf(grant.KeyGone, "%s no longer lists the key %s, which began this session", signed.Iss, signed.KeyID)
+
+	var err error
+	if otherDevice {
+		_, err = a.signIn.Verify(holder.Record)
+	} else {
+		_, err = signed.Verify(holder.Record)
+	}
+	if err != nil {
+		return grant.Errorf(grant.KeyGone, "%s no longer lists the key that began this session", signed.Iss)
 	}
 	return nil
 }

@@ -33,3 +33,34 @@ func TestBoundAccessEndsWithItsSigner(t *testing.T) {
 		})
 	}
 }
+
+// Alice approves on one device, and signs in on another. Only the removal of the second device ends its session.
+func TestBoundSignInEndsWithItsKey(t *testing.T) {
+	for removed, want := range map[string]grant.Reason{"neither": "", "the approving device": "", "the signed-in device": grant.KeyGone} {
+		t.Run(removed, func(t *testing.T) {
+			s := newScene(t)
+			g := s.alice.Give(s.vault, s.approval())
+			phone := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
+			s.alice.Update()
+			s.askToSignIn(defaultAsk())
+			session := rogue.Must(s.signIn(phone, g)).Access
+			session.BindToSigner()
+			job := rogue.Must(s.signIn(phone, g)).Access
+
+			switch removed {
+			case "the approving device":
+				s.alice.Keys = s.alice.Keys[1:]
+				s.alice.Grant = phone
+				s.alice.Update()
+				s.replace(g, s.vault, s.vault, s.path)
+			case "the signed-in device":
+				s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
+				s.alice.Update()
+			}
+			s.Refresh()
+
+			s.wantRecords(session, company.Months{}, want)
+			s.wantRecords(job, company.Months{}, "")
+		})
+	}
+}

@@ -146,5 +146,6 @@ func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *
 	}
 	a := newAccess(c, conn)
 	a.links = &links
+	a.signIn = statement
 	return a, nil
 }
