@@ -57,9 +57,9 @@ func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 // showWithoutNumber says why the shop has no number. A connected customer still sees the purchases.
 func (s *Shop) showWithoutNumber(w http.ResponseWriter, r *http.Request, cause error) error {
 	var page Page
-	if _, v := s.visitOf(r); v.access != nil {
+	if access := s.accessOf(r); access != nil {
 		var err error
-		if page, err = s.purchasesPage(r.Context(), v.access); err != nil {
+		if page, err = s.purchasesPage(r.Context(), access); err != nil {
 			return err
 		}
 	}

@@ -55,7 +55,7 @@ var messages = map[grant.Reason]string{
 	company.WrongAnswer: "This browser is not connected to a passport.",
 	grant.Revoked:       "You have stopped sharing. We can no longer see your purchases.",
 	grant.Expired:       "Your permission has expired. We can no longer see your purchases.",
-	grant.KeyGone:       "We have signed you out, because the device that connected here was removed from your passport.",
+	grant.KeyGone:       "We have signed you out, because a device or passkey was removed from your passport. Connect again to continue.",
 	grant.EpochChanged:  "This shop has a new owner, so your earlier permission no longer applies.",
 	unknownProduct:      "We don't sell that product.",
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -23,7 +24,8 @@ type customer struct {
 	site    http.Handler
 	cookies map[string]string
 	vault   *gatetest.Vault
-	approve func(*grant.Request) string // returns the URL to which her wallet sends her
+	alice   gatetest.Passport
+	approve func(*grant.Request) *grant.Grant
 }
 
 // Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
@@ -52,10 +54,10 @@ func newCustomer(t *testing.T) *customer {
 	c := company.New(org.Signer, r, company.Options{})
 	t.Cleanup(func() { c.Close() })
 	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: ShowHTML}
-	approve := func(request *grant.Request) string {
-		return request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now())))
+	approve := func(request *grant.Request) *grant.Grant {
+		return alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))
 	}
-	return &customer{t: t, shop: s, site: s.Handler(), cookies: map[string]string{}, vault: v, approve: approve}
+	return &customer{t: t, shop: s, site: s.Handler(), cookies: map[string]string{}, vault: v, alice: alice, approve: approve}
 }
 
 // visit sends a request to the shop, and checks that the page has each wanted text.
@@ -86,9 +88,52 @@ func (c *customer) request(route string) *grant.Request {
 }
 
 // connect approves the shop's request at route, and checks the page to which Alice returns.
-func (c *customer) connect(route string, want ...string) {
+func (c *customer) connect(route string, want ...string) *grant.Grant {
 	c.t.Helper()
-	c.visit("GET", c.approve(c.request(route)), want...)
+	request := c.request(route)
+	g := c.approve(request)
+	back := request.Approved(g)
+	if request.SignIn {
+		back = rogue.Must(request.SignedIn(c.alice.Grant, g, time.Now()))
+	}
+	c.visit("GET", back, want...)
+	return g
+}
+
+// signIn answers a new request with an earlier grant, and checks the page to which Alice returns.
+func (c *customer) signIn(device grant.Signer, g *grant.Grant, want ...string) {
+	c.t.Helper()
+	c.visit("GET", rogue.Must(c.request("/ask-records").SignedIn(device, g, time.Now())), want...)
+}
+
+// Alice approves on her tablet, and signs in on her phone under that grant. The phone's removal ends only its own session.
+func TestSessionEndsWithDeviceThatSignedIn(t *testing.T) {
+	for _, next := range []struct{ method, address string }{{"GET", "/"}, {"POST", "/buy"}} {
+		tablet := newCustomer(t)
+		g := tablet.connect("/ask-records", "Your purchases")
+
+		phone := *tablet
+		phone.cookies = map[string]string{}
+		alice := tablet.alice
+		key := alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
+		alice.Update()
+		phone.signIn(key, g, "2 purchases since")
+
+		alice.Keys = alice.Keys[:len(alice.Keys)-1]
+		alice.Update()
+		phone.visit(next.method, next.address, "We have signed you out")
+		phone.visit("GET", "/read", "not connected")
+		tablet.visit("GET", "/", "2 purchases since")
+	}
+}
+
+func TestSignInRevivesNoRevokedGrant(t *testing.T) {
+	c := newCustomer(t)
+	g := c.connect("/ask-records", "Your purchases")
+	rogue.Must(c.alice.At(c.vault).Revoke(t.Context(), g.Name))
+
+	c.signIn(c.alice.Grant, g, "You have stopped sharing")
+	c.visit("GET", "/read", "not connected")
 }
 
 func TestShopReadsAndAppendsPurchases(t *testing.T) {

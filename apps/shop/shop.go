@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -36,6 +37,9 @@ const (
 
 	// pageTimeout bounds the wait for a vault, which the company library would otherwise retry for minutes.
 	pageTimeout = 20 * time.Second
+
+	// refreshTimeout bounds the wait for the registry. After that, a page is built with the cached passport.
+	refreshTimeout = 2 * time.Second
 )
 
 // Shop serves the site. Set its exported fields, then call Handler.
@@ -84,7 +88,7 @@ func (s *Shop) Handler() http.Handler {
 	return service.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows a page's error. It ends the session if the customer has removed the device that began it.
+// fail shows a page's error. It ends the session if the device that began it, or that signed its grant, was removed.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -125,25 +129,36 @@ func Since(now time.Time) string {
 	return time.Date(year, month-11, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 }
 
-// askRecords asks for the purchases of the last year.
+// askRecords signs the customer in, and asks for the purchases of the last year. The wallet of a returning customer
+// answers with the grant that the shop already has.
 func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
-	return s.ask(w, r, []string{Shape}, Since(time.Now()))
+	ask := s.purchasesAsk()
+	ask.Shapes = []string{Shape}
+	ask.Since = Since(time.Now())
+	ask.SignIn = true
+	return s.ask(w, r, ask)
 }
 
 // askStrand requests all files of the customer's strand. The manual uses it to show a grant of plain files,
 // and the shop's pages do not link to it.
-func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
+func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error {
+	return s.ask(w, r, s.purchasesAsk())
+}
 
-// ask signs a request, keeps it in a new session, and sends the browser to the wallet.
-func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, since string) error {
-	request, err := s.Company.Request(r.Context(), grant.Ask{
+func (s *Shop) purchasesAsk() grant.Ask {
+	return grant.Ask{
 		Permission: grant.Permission{
 			Actions: []grant.Action{grant.Read, grant.Append},
 			Class:   []string{dpv.PersonalDataPrefix + Class}, Purpose: dpv.PurposePrefix + Purpose,
-			Shapes: shapes, Since: since, Retention: 30, Onward: grant.OnwardNone,
+			Retention: 30, Onward: grant.OnwardNone,
 		},
 		Life: 90, RedirectURI: s.URL + "/back",
-	}, time.Hour)
+	}
+}
+
+// ask signs a request, keeps it in a new session, and sends the browser to the wallet.
+func (s *Shop) ask(w http.ResponseWriter, r *http.Request, ask grant.Ask) error {
+	request, err := s.Company.Request(r.Context(), ask, time.Hour)
 	if err != nil {
 		return err
 	}
@@ -166,10 +181,10 @@ func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant
 	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
 }
 
-// back handles the wallet's response. Accept fetches the grant from the customer's vault, and verifies it.
+// back handles the wallet's response. The session then no longer has the request, so the response works only once.
 func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	if id, v := s.visitOf(r); v.request != nil {
-		access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
+		access, err := s.verify(r.Context(), v.request, r.URL.Query())
 		if err != nil {
 			return err
 		}
@@ -179,14 +194,40 @@ func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	return s.read(w, r)
 }
 
+// verify checks the wallet's response, and fetches its grant from the customer's vault.
+func (s *Shop) verify(ctx context.Context, request *grant.Request, answer url.Values) (*company.Access, error) {
+	if !request.SignIn {
+		return s.Company.Accept(ctx, request, answer)
+	}
+	signIn, err := s.Company.SignIn(ctx, request, answer)
+	if err != nil {
+		return nil, err
+	}
+	return signIn.Access, nil
+}
+
+// accessOf returns the access of a browser's session, or nil. It refreshes the cached passport, so that a removed device
+// is signed out on its next page, and not a minute later.
+func (s *Shop) accessOf(r *http.Request) *company.Access {
+	_, v := s.visitOf(r)
+	if v.access == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(r.Context(), refreshTimeout)
+	defer cancel()
+	_, _ = s.Resolver.Find(ctx, string(v.access.Grant().Iss), resolver.Query{RecordOnly: true, Fresh: true})
+	return v.access
+}
+
 // read builds the page from the customer's vault on every request, so the data disappears as soon
 // as the grant is revoked.
 func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
-	_, v := s.visitOf(r)
-	if v.access == nil {
+	access := s.accessOf(r)
+	if access == nil {
 		return errNoVisit
 	}
-	page, err := s.purchasesPage(r.Context(), v.access)
+	page, err := s.purchasesPage(r.Context(), access)
 	if err != nil {
 		return err
 	}
@@ -206,11 +247,11 @@ func (s *Shop) purchasesPage(ctx context.Context, access *company.Access) (Page,
 }
 
 func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
-	_, v := s.visitOf(r)
-	if v.access == nil {
+	access := s.accessOf(r)
+	if access == nil {
 		return errNoVisit
 	}
-	if err := addPurchase(r.Context(), v.access, r.PostFormValue("product")); err != nil {
+	if err := addPurchase(r.Context(), access, r.PostFormValue("product")); err != nil {
 		s.fail(w, r, Page{Err: err, Step: Buying})
 		return nil
 	}
