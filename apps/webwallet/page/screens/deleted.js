@@ -2,14 +2,14 @@
 // In the model, a folder is a "strand". The `place` of an item in the trash is the id of its folder.
 import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { findUnconfirmedRestore, listTrash, restoreItem, versionsAt } from '../model/trash.js'
+import { findUnconfirmedRestore, listTrash, restoreItem, versionsAt, wouldReplace } from '../model/trash.js'
 import { strandOf } from '../model/vaults.js'
 import { button, form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { pagedList, unreachableNotices } from '../ui/lists.js'
-import { collapsible, emptyState, field, note, notice, page, paragraph, row, select } from '../ui/parts.js'
+import { badge, collapsible, emptyState, field, note, notice, page, paragraph, row, select } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { fileName, folderName, joinWithDots } from '../ui/words.js'
@@ -36,7 +36,8 @@ export default async function deletedScreen({ session }) {
     reappeared && notice('info', t('deleted.cameBack', { name: fileName(String(reappeared.name)) })),
     vaultsWithoutTrash.map((vault) => notice('warning', t('deleted.final', { vault }))),
     folders.length > 0 && pointInTimeForm(session, folders),
-    items.length > 0 && (await pagedList(items, (batch) => batch.map((item) => deletedRow(session, item)))),
+    items.length > 0 &&
+      (await pagedList(items, (batch) => Promise.all(batch.map((item) => deletedRow(session, item))))),
     items.length === 0 && unreached.length === 0 && emptyState('trash', paragraph(t('deleted.none'))),
     formerVaults.map(({ name }) => note(t('deleted.unreached', { vault: name }))),
   )
@@ -46,15 +47,29 @@ export default async function deletedScreen({ session }) {
  * @param {Session} session
  * @param {Awaited<ReturnType<typeof listTrash>>['gone'][number]} item a file, or a whole folder if it has no name
  */
-function deletedRow(session, item) {
+async function deletedRow(session, item) {
   const title = item.name ? fileName(String(item.name)) : folderName(item.place)
   const until = Date.parse(item.until ?? '')
   const isAtOtherVault = strandOf(session, item.place)?.provider !== item.provider
   const origin = item.name
     ? joinWithDots(folderName(item.place), isAtOtherVault && item.vault)
     : t('deleted.folder', { vault: item.vault })
+  const stored = Date.parse(item.stored ?? '')
+  const savedAt = stored > 0 && t('deleted.saved', { time: new Date(stored) })
+  const isEarlierVersion = await wouldReplace(session, item).catch(() => false) // Restore reports a failing vault
 
   async function restore() {
+    // Look again, since another device may have stored the file meanwhile.
+    if (await wouldReplace(session, item)) {
+      const confirmed = await confirm({
+        title: t('deleted.replace.title', { name: title }),
+        body: t('deleted.replace.body'),
+        yes: t('deleted.replace.yes'),
+        danger: true,
+      })
+      if (!confirmed) return
+    }
+
     await restoreItem(session, item)
     toast(t('deleted.done', { name: title }))
     await redraw()
@@ -62,7 +77,10 @@ function deletedRow(session, item) {
 
   return row({
     title,
-    detail: joinWithDots(origin, until && t('deleted.until', { time: new Date(until) })),
+    detail: [
+      h('div', null, joinWithDots(origin, savedAt, until && t('deleted.until', { time: new Date(until) }))),
+      isEarlierVersion && h('span', { class: 'marks' }, badge(t('deleted.earlier'), 'warning')),
+    ],
     end: button(t('deleted.back'), restore, { label: `${t('deleted.back')}: ${title}` }),
   })
 }

@@ -96,8 +96,19 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await checkScreen(phone.page, 'deleted')
   await press(phone, rowButton('deleted.back', 'photo.png'))
   await phone.page.getByText(msg('deleted.done', { name: 'photo.png' })).waitFor()
+
+  // The version that an upload has replaced is marked, and its Restore asks first.
+  const earlierVersion = phone.page.getByRole('listitem').filter({ hasText: msg('deleted.earlier') })
+  const undeletions = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/dcann/deleted/'))
+  const before = undeletions().length
+  await earlierVersion.getByRole('button').click()
+  await phone.page.getByText(msg('deleted.replace.body')).waitFor()
+  await checkScreen(phone.page, 'deleted-replace')
+  await answerDialog(phone, msg('cancel'))
+
   await visit(phone, '#/data/my-cafe', 'My cafe')
   assert.equal(await phone.page.locator('a[href*="/file/"]').count(), 6)
+  assert.equal(undeletions().length, before)
 
   // Open to everyone, and then private again.
   await followLink(phone, msg('publish.title'))

@@ -105,6 +105,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await waitForText(phone, msg('looked.checked', { count: 3 }))
   await visit(phone, '#/deleted', msg('deleted.title'))
   await press(phone, rowButton('deleted.back', 'b.txt'))
+  await answerDialog(phone, msg('deleted.replace.yes'))
   await phone.page.getByText(msg('deleted.done', { name: 'b.txt' })).waitFor()
   assert.deepEqual(await files(), { 'a.txt': 'first', 'b.txt': 'an old version' })
 

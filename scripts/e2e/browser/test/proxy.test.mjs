@@ -143,6 +143,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
 
     const newest = phone.page.getByRole('button', { name: rowButton('deleted.back', 'a.txt') }).first()
     await newest.click()
+    await answerDialog(phone, msg('deleted.replace.yes'))
     await waitForError(phone, msg('error.gate.unreachable'))
     if (atOnce) {
       await newest.click()
