@@ -1,7 +1,7 @@
 // Tests the reading of recovery sheets, and the detection of a thief's changes. The argument is the BIP 39 word list.
 //
 //   node recovery.mjs 'abandon ability …'
-import { deepStrictEqual, ok, strictEqual, throws } from 'node:assert'
+import { deepStrictEqual, match, ok, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../registry/client/js/index.js'
@@ -12,7 +12,9 @@ import { advise, recentDevices } from '../page/model/recent.js'
 import { checkCopy, readSheet, typedSheet } from '../page/model/sheet-input.js'
 import { Store } from '../page/model/store.js'
 import { hasUnfinishedSheet, noteUnfinishedSheet } from '../page/model/unfinished-sheet.js'
+import { timeAndSigner } from '../page/screens/changes.js'
 import german from '../page/texts/de.js'
+import { loadMoreTexts } from '../page/ui/text.js'
 
 const wordList = process.argv[2].split(' ')
 
@@ -181,6 +183,16 @@ test("a move by a device that the sheet's finder has added is not kept by defaul
 
   strictEqual(advise(changes.slice(-1), evidenceOf(changes), recovery).kind, 'unsure')
   deepStrictEqual([...recentDevices(evidenceOf(changes), 50)], ['finder'])
+})
+
+test('a change that this browser has made is not attributed to a finder of the sheet', async () => {
+  await loadMoreTexts()
+  const changes = history(addSheet, addDiary)
+  const change = changes.at(-1)
+  const evidence = { ...evidenceOf(changes), unsure: new Set([change.signer]) }
+
+  match(timeAndSigner(change, { ...evidence, confirmed: [] }), /added with your old sheet/)
+  match(timeAndSigner(change, { ...evidence, confirmed: [change.name] }), /on your device/)
 })
 
 test('a handwritten copy passes only without any mistake', () => {

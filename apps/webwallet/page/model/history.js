@@ -44,6 +44,15 @@ export const isSerious = ({ act, base, record }) =>
   act !== 'update' || !deepEqual(base.rotation, record.rotation) || !deepEqual(base.keys, record.keys)
 
 /**
+ * Whether the last serious change has reopened a closed passport.
+ * @param {Pick<Passport, 'changes'>} passport
+ */
+export function wasJustReopened({ changes }) {
+  const last = changes.findLast(isSerious)
+  return last?.act === 'recover' && changes[last.seq - 1].act === 'deactivate'
+}
+
+/**
  * What a change did.
  * @param {Change} change
  * @param {Disclosure[]} known the holder's strands, as far as they are known

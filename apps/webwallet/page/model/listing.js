@@ -68,7 +68,7 @@ export class Listing {
           listing.missing.push(strand)
       }
 
-      for (const { path, from, arrived, to } of places) {
+      for (const { path, from, arrived, to, frozen } of places) {
         const inPassport = session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)
         if (!inPassport) continue
 
@@ -76,7 +76,8 @@ export class Listing {
         if (from && !arrived) listing.moving = true
         if (to && to.provider !== provider) listing.moving = true
         // A move to the same vault means that a device has begun to close the passport. This device offers to resume.
-        if (to?.provider === provider) session.steps.begin('leave')
+        // A place that a closing has deleted still has `to` once it is restored, but is no longer frozen.
+        if (to?.provider === provider && frozen) session.steps.begin('leave')
       }
     }
     return listing

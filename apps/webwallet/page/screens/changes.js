@@ -53,7 +53,7 @@ export const changeSummary = (change, evidence) => effectTexts(change, evidence)
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys, unsure }, passkey) {
+export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys, unsure, confirmed }, passkey) {
   const { time, signer, act } = change
   if (act === 'create' || isHandover(change)) return dateTime(time)
 
@@ -61,7 +61,7 @@ export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys, unsure 
   const times = { time: dateTime(time), added: addedAt ? date(addedAt) : undefined }
   if (signer === passkey) return t('change.by.passkey', times)
   if (!addedAt) return t('change.by.unknown', times)
-  if (unsure?.has(signer)) return t('change.by.recent', times)
+  if (unsure?.has(signer) && !confirmed.includes(change.name)) return t('change.by.recent', times)
   return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
 }
 
@@ -89,6 +89,7 @@ export function undoConsequences(undone, evidence) {
   const lines = []
   if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))
   if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
+  if (last.act === 'deactivate') lines.push(t('undo.deactivate.grants'))
   // Compare the folders before the first change (`base`) with those after the last (`record`).
   for (const effect of strandEffects(first.base, last.record, evidence.known)) {
     lines.push(t(`undo.${effect.kind}`, textParameters(effect, evidence)))

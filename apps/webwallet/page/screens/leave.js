@@ -6,7 +6,7 @@ import { actions, button, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { card, notice, page, paragraph, points } from '../ui/parts.js'
+import { card, note, notice, page, paragraph, points } from '../ui/parts.js'
 import { exitSession, redraw } from '../ui/router.js'
 import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
@@ -132,7 +132,7 @@ function closedPage(session, signal) {
         ['clock', t('leave.closed.later')],
       ]),
     ),
-    session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')),
+    session.hasSheet && [note(t('leave.closed.grants')), actions(link(t('leave.closed.back'), '#/add-device'))],
   )
 }
 

@@ -268,6 +268,7 @@ function passkeyStep(context, opened, { undo, keepsDevices, newSheet }) {
     const needsReview = replacesDevices || undone.length > 0
     const store = new Store(passport.id)
     if (needsReview) new Steps(store).begin('review')
+    if (undone.at(-1)?.act === 'deactivate') new Steps(store).end('leave') // another device may have finished it
     if (undo) {
       // The registry forgets an undone folder, and the holder needs it to find the files that stay at its vault.
       const strands = new Set([...(store.get('strands') ?? []), ...evidence.known.map((disclosure) => disclosure.text)])

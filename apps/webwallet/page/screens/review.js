@@ -1,11 +1,15 @@
 // After a device was removed from the passport, its grants stop working. Here the holder reissues or revokes each.
+// After a reopening, it also lists the companies whose grants have ended.
+import { isOpen } from '../../../../registry/client/js/index.js'
+import { wasJustReopened } from '../model/history.js'
 import { canBeKept } from '../model/move-grants.js'
 import { listGrants, replaceGrant, revokeAll } from '../model/permissions.js'
 import { actions, button, form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { termsInBrief } from '../ui/grants.js'
-import { choices, note, notice, page } from '../ui/parts.js'
+import { pagedList } from '../ui/lists.js'
+import { choices, note, notice, page, row, section } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName, listOf, reviewed } from '../ui/words.js'
@@ -22,26 +26,58 @@ import { sheetWarnings } from './sheet-warnings.js'
 const maxNamed = 3
 
 /**
- * The grants whose signing key is gone, and whether all vaults have answered.
+ * The grants whose signing key is gone, the holder's other grants too (`all`), and whether all vaults have answered.
  * @param {Session} session
  */
 async function orphanedGrants(session) {
   const { grants, unreached } = await listGrants(session) // signing in at a vault also locks a thief out of it
-  return { grants: grants.filter((grant) => grant.status === 'key-gone'), complete: unreached.length === 0 }
+  const orphaned = grants.filter((grant) => grant.status === 'key-gone')
+  return { grants: orphaned, all: grants, complete: unreached.length === 0 }
+}
+
+/**
+ * Lists the companies whose grants were revoked before their expiry, and that have no other. A closing revokes all
+ * grants, and they stay revoked, because a company then deletes its copies.
+ * @param {Session} session
+ * @param {VerifiedGrant[]} grants
+ */
+async function stoppedCompanies(session, grants) {
+  const endOf = (/** @type {VerifiedGrant} */ grant) => grant.end?.iat ?? 0
+  const byCompany = Map.groupBy(grants, ({ content }) => content.grantee.id)
+  const lastRevoked = [...byCompany.values()]
+    .filter((own) => own.every(({ ended }) => ended))
+    .map((own) => own.filter(({ status, content }) => status === 'revoked' && content.exp > session.now()))
+    .flatMap((revoked) => revoked.sort((a, b) => endOf(b) - endOf(a)).slice(0, 1))
+    .filter(({ content }) => !isOpen(content))
+  if (lastRevoked.length === 0) return undefined
+
+  /** @param {VerifiedGrant} grant */
+  const companyRow = (grant) =>
+    row({
+      icon: 'building',
+      title: granteeName(grant),
+      detail: t('review.stopped.at', { time: new Date(endOf(grant) * 1000) }),
+    })
+
+  lastRevoked.sort((a, b) => endOf(b) - endOf(a))
+  const rows = await pagedList(lastRevoked, (batch) => batch.map(companyRow))
+  return section(t('review.stopped'), note(t('review.stopped.note')), rows)
 }
 
 /** @param {Context} context */
 export default async function reviewScreen({ session }) {
-  const { grants, complete } = await orphanedGrants(session)
+  const { grants, all, complete } = await orphanedGrants(session)
   const offer = await restoreOffer(session)
+  const stopped = wasJustReopened(session.passport) && (await stoppedCompanies(session, all))
   const hints = [
+    stopped,
     !complete && notice('warning', t('review.unreached')),
     notice('info', t('review.deleted'), ' ', h('a', { href: '#/deleted' }, t('review.deleted.link'))),
   ]
   if (grants.length === 0) {
     if (complete) session.steps.end('review')
     return page(
-      { title: t('review.none'), lead: complete && t('review.none.lead') },
+      { title: t('review.none'), lead: complete && !stopped && t('review.none.lead') },
       sheetWarnings(session),
       offer,
       hints,

@@ -31,7 +31,7 @@ export default async function safetyScreen({ session, host, signal }) {
     if (!isBusy()) return redraw()
   }, signal)
 
-  const isRemoved = session.state === 'removed'
+  const canUsePassport = session.state !== 'removed' && session.state !== 'deactivated'
   const registry = host.countries.find(({ code }) => code === session.passport.country)?.registries.join() ?? 'URL'
   const passportDetails = passportSection(session)
   const warnings = sheetWarnings(session)
@@ -40,8 +40,8 @@ export default async function safetyScreen({ session, host, signal }) {
     { title: t('tab.safety') },
     await statusNotice(session, warnings.length > 0),
     warnings,
-    !isRemoved && deviceList(session),
-    !isRemoved && session.strands.length > 0 && backupSection(session),
+    canUsePassport && deviceList(session),
+    canUsePassport && session.strands.length > 0 && backupSection(session),
     recoverySection(session, registry),
     passportDetails,
     localhostWarning(host),
@@ -49,13 +49,17 @@ export default async function safetyScreen({ session, host, signal }) {
 }
 
 /**
- * The most urgent notice: unacknowledged changes, this device's removal, a missing sheet, or that all is well.
+ * The most urgent notice: unacknowledged changes, this device's removal, a closing, a missing sheet, or that all is
+ * well.
  * @param {Session} session
  * @param {boolean} hasWarnings whether the screen warns of something else
  */
 function statusNotice(session, hasWarnings) {
   if (session.state === 'removed') return removalNotice(session)
   if (session.news.length > 0) return alarm(session, session.news)
+  if (session.state === 'deactivated') {
+    return notice('warning', paragraph(t('leave.closed')), actions(link(t('banner.details'), '#/leave')))
+  }
 
   const sheetNotice = noSheetNotice(session)
   if (sheetNotice) return sheetNotice

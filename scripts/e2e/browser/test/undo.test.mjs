@@ -84,6 +84,7 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
     await waitForSignIn(phone)
     const { record: before } = await recordOf(sheet.id)
 
+    const grant = theft === closePassport && (await grantOne(thief))
     await reopen(thief)
     await theft(thief)
 
@@ -103,6 +104,7 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
       await phone.page.getByLabel(msg('undo.by.thief')).check()
       await press(phone, msg('continue'))
     }
+    if (grant) await waitForText(phone, msg('undo.deactivate.grants'))
     if (route === 'replace-sheet') {
       await press(phone, msg('replace.create'))
       await checkNewSheet(phone)
@@ -113,6 +115,9 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
       await press(phone, msg('passkey.create'))
     }
     await waitForScreen(phone, msg('review.none'))
+    const stoppedCompanies = phone.page.getByRole('listitem').filter({ hasText: msgLike('review.stopped.at') })
+    assert.equal(await stoppedCompanies.filter({ hasText: 'Corner Shop' }).count(), grant ? 1 : 0)
+    await checkScreen(phone.page, `review-${name}`)
 
     await visit(phone, '#/data', msg('tab.data'))
     if (theft === closePassport) {
@@ -125,6 +130,12 @@ for (const [name, { route, theft, start, link }] of Object.entries(ways)) {
       await followLink(phone, /Diary/)
     }
     await waitForText(phone, 'secret.txt')
+
+    // The grant stays revoked, and nothing says that the closing is unfinished once the vault has answered.
+    if (grant) await assert.rejects(openAsGrantee(grant), { reason: 'revoked' })
+    await visit(phone, '#/data', msg('tab.data'))
+    await phone.page.getByText(msg('folder.granted'), { exact: true }).waitFor()
+    assert.equal(await phone.page.getByText(msg('unfinished.leave')).count(), 0)
 
     // No key of a device from before the theft can sign, since a passkey may be on both phones.
     const { record } = await recordOf(sheet.id)
