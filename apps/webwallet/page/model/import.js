@@ -138,7 +138,8 @@ export class Import {
         signal?.throwIfAborted()
         if (!batch.strand) {
           const strand = await ensureStrand(session, batch.shape, vault)
-          await writeNote(session, strand, batch, this.#notes)
+          const name = await writeNote(session, strand, batch, this.#notes)
+          setFileNames(session, name, this.#filesOf(batch))
           batch.strand = strand
         }
         await this.#storeBatch(batch, batch.strand, { signal, onProgress })
@@ -148,6 +149,14 @@ export class Import {
       // This import may have completed an interrupted one. If the check fails, that one stays pending.
       if (pendingImports(session).length > 0) await unfinishedImports(session).catch(() => {})
     })
+  }
+
+  /** @param {Batch} batch */
+  #filesOf(batch) {
+    const parts = [...this.counts.keys()].filter(
+      ({ shape, source }) => shape === batch.shape && source === batch.source,
+    )
+    return [...new Set(parts.flatMap(({ files }) => files))]
   }
 
   /**
@@ -258,7 +267,7 @@ export async function unfinishedImports(session, notes) {
 }
 
 /**
- * Stores the note of a batch, and marks it as pending.
+ * Stores the note of a batch, marks it as pending, and returns its name.
  * @param {Session} session
  * @param {Strand} strand
  * @param {Batch} batch
@@ -276,6 +285,34 @@ async function writeNote(session, strand, { shape, source, months, had, marks },
   session.steps.begin('import', [...pendingImports(session), name])
   const files = await filesOf(session, strand)
   await files.put(name, encodeNote({ added, had, marks }), { isNew: true })
+  return name
+}
+
+/**
+ * Stores the names of an import's files, or without `files` deletes them. Only this browser keeps them: a bank's file
+ * name can have the account number, and a grant of the whole strand shows the note.
+ * @param {Session} session
+ * @param {string} name of the note
+ * @param {string[]} [files]
+ */
+function setFileNames({ store }, name, files) {
+  store.set('import-files', { ...store.get('import-files'), [name]: files })
+}
+
+/**
+ * What an import has read: its files, if this browser knows them, the months of its records in order, and the number of
+ * records that it has added.
+ * @param {Session} session
+ * @param {Note} note
+ * @returns {Promise<{ files: string[], months: string[], count: number }>}
+ */
+export async function describeImport(session, note) {
+  const { added, had } = await readNote(session, note)
+  return {
+    files: session.store.get('import-files')?.[note.name] ?? [],
+    months: [...new Set([...added.keys(), ...had.keys()])].sort(),
+    count: [...added.values()].reduce((sum, ids) => sum + ids.length, 0),
+  }
 }
 
 /**
@@ -338,6 +375,7 @@ export async function forgetImports(session, shape, source) {
   const lists = await Promise.all(strandsOf(session, shape).map((strand) => notesIn(session, strand)))
   const notes = lists.flat().filter((note) => note.shape === shape && note.source === source)
   await eachFile(notes, (note) => deleteFile(session, note))
+  for (const { name } of notes) setFileNames(session, name)
 }
 
 /**
@@ -375,5 +413,6 @@ export const revertImport = (session, note, options) =>
     const counts = await eachFile([...gone], removeFromMonth, options)
     await deleteFile(session, note)
     clearPending(session, [note.name])
+    setFileNames(session, note.name)
     return counts.reduce((sum, count) => sum + count, 0)
   })

@@ -183,7 +183,7 @@ function partFacts(part, newCount) {
 }
 
 /** @param {string[]} months */
-function periodText(months) {
+export function periodText(months) {
   const first = months[0]
   const last = months.at(-1)
   if (!first || !last) return undefined

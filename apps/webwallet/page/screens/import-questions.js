@@ -256,9 +256,12 @@ function questionFields(part, questions, idPrefix, onChange) {
  */
 function doubtField(doubt, id, onChange) {
   const { kind, text, currency, choices, samples, answer } = doubt
+  // Beside "the same payment", a plain "payment" would be no answer.
+  const keyOf = (/** @type {string} */ value) =>
+    value === 'payment' && choices.includes('repeat') ? 'separate' : value
   const options = choices.map((value, i) => ({
     value,
-    label: samples ? joinWithDots(samples[i], value) : t(`import.choice.${value}`, { currency }),
+    label: samples ? joinWithDots(samples[i], value) : t(`import.choice.${keyOf(value)}`, { currency }),
   }))
   options.unshift({ value: '', label: t('form.choose') })
 

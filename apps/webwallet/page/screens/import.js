@@ -3,7 +3,7 @@
 // An export is a file of the holder's data from a bank or a service. A part is its records of one type ("shape").
 import { Refusal } from '../../../../registry/client/js/index.js'
 import { fingerprintOf, rememberSigns, signsFor } from '../model/import-signs.js'
-import { Import, listImports, storedTransactions, unfinishedImports } from '../model/import.js'
+import { describeImport, Import, listImports, storedTransactions, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
 import { h, replaceOrHide } from '../ui/dom.js'
@@ -16,8 +16,9 @@ import { dateTime, hasText, t } from '../ui/text.js'
 import { joinWithDots, shapeOf } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
 import { undoImport } from './import-money.js'
-import { previewScreen } from './import-preview.js'
+import { periodText, previewScreen } from './import-preview.js'
 import { needsAnswers, questionScreen } from './import-questions.js'
+import { shortFileList } from './move-parts.js'
 
 /** @import { Answers, Part } from '../../../importer/index.js' */
 /** @import { Note } from '../model/import.js' */
@@ -206,7 +207,7 @@ async function earlierImports(session) {
   if (imports.length === 0) return undefined
 
   const rows = await pagedList(imports, (batch) =>
-    batch.map((entry) => importRow(session, entry, unfinished.has(entry.name))),
+    Promise.all(batch.map((entry) => importRow(session, entry, unfinished.has(entry.name)))),
   )
   return section(t('import.earlier'), rows)
 }
@@ -216,7 +217,7 @@ async function earlierImports(session) {
  * @param {Note} entry
  * @param {boolean} isPartial
  */
-function importRow(session, entry, isPartial) {
+async function importRow(session, entry, isPartial) {
   /** @param {ShowProgress} showProgress */
   async function undoAndRedraw(showProgress) {
     const undone = await undoImport(session, entry, showProgress)
@@ -225,6 +226,13 @@ function importRow(session, entry, isPartial) {
 
   const title = joinWithDots(t(`shapes.${entry.shape}`), sourceName(entry.source))
   const label = `${t('import.undo')}: ${joinWithDots(title, dateTime(entry.time))}`
-  const detail = joinWithDots(dateTime(entry.time), isPartial && t('import.partial'))
+  const about = await describeImport(session, entry).catch(() => undefined) // Undo reports a note that cannot be read
+  const added = about && t('import.added', { counted: t(`count.${entry.shape}`, { count: about.count }) })
+  const lines = [
+    about && shortFileList(about.files),
+    joinWithDots(about && periodText(about.months), isPartial ? t('import.partial') : added),
+    dateTime(entry.time),
+  ]
+  const detail = lines.filter(Boolean).map((line) => h('div', null, line))
   return row({ title, detail, end: button(t('import.undo'), undoAndRedraw, { label }) })
 }

@@ -13,7 +13,6 @@ import {
   followLink,
   press,
   reopen,
-  unlockWallet,
   visit,
   waitForError,
   waitForScreen,
@@ -221,7 +220,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   // The shop asks for twelve months, in which ten of the orders lie.
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
-  await unlockWallet(phone)
+  await press(phone, msg('login.yes'))
   await waitForText(phone, msg('terms.shapes.since', { records: msg('shapes.purchase'), month: monthName(11) }))
   await waitForText(
     phone,
@@ -260,6 +259,10 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await waitForText(phone, msg('import.noneNew'))
 
   await press(phone, msg('import.other'))
+  await waitForText(phone, msg('import.span', { from: monthName(4), to: monthName(0) }))
+  await waitForText(phone, msg('import.added', { counted: msg('count.purchase', { count: 2 }) }))
+  await waitForText(phone, `${privateValues.file}.csv`)
+  await checkScreen(phone.page, 'import-earlier')
   await phone.page
     .getByRole('button', { name: new RegExp(`^${rowButton('import.undo', msg('shapes.purchase'))}`) })
     .first()
