@@ -2,7 +2,7 @@
 import { isOpen } from '../../../../registry/client/js/index.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { isLinkStrand } from '../model/permissions.js'
+import { belongsTo, isLinkStrand } from '../model/permissions.js'
 import { mayCover } from '../model/unreadable.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace, replaceOrHide } from '../ui/dom.js'
@@ -113,7 +113,7 @@ async function folderRow(session, strands) {
    */
   function update(listing, grants) {
     const isUnreachable = listing.unreached.some(({ provider }) =>
-      strands.some((strand) => strand.provider === provider),
+      strands.some((strand) => strand.provider === provider || isLinkStrand(strand)),
     )
     replace(badges, audienceBadges(strands, isUnreachable ? undefined : grants, listing.unreadable))
     replace(title, folderLink(strands[0]).title) // a grant may have shown that this is an answer to a coalition
@@ -212,12 +212,15 @@ function folderLink(strand) {
 }
 
 /**
- * The grants that have not ended and name a strand.
+ * The grants that have not ended and share something of a strand. No grant names the strand of identity links: a grant
+ * at any vault carries the links that it shows.
  * @param {Strand} strand
  * @param {VerifiedGrant[]} grants
  */
-export function grantsOf({ provider, path }, grants) {
-  return grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
+export function grantsOf(strand, grants) {
+  const open = grants.filter(({ ended }) => !ended)
+  if (isLinkStrand(strand)) return open.filter(({ shown = [] }) => shown.length > 0)
+  return open.filter(({ content }) => belongsTo(content, strand))
 }
 
 /**

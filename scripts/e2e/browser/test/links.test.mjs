@@ -134,6 +134,11 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   assert.deepEqual(first.claims, { phone_number: mobileNumber })
   assert.deepEqual(others, [])
 
+  // My data does not call the confirmed identities private now.
+  await visit(phone, '#/data', msg('tab.data'))
+  const identities = phone.page.locator('a[href="#/identities"]')
+  await identities.getByText(msg('folder.shared', { count: 1 })).waitFor()
+
   // A forged answer of an attestor is refused. A real renewal works.
   await visit(phone, '#state=forged&code=forged', msg('linkLogin.failed'))
   await waitForError(phone, msg('error.link.foreign-login'))
