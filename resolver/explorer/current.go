@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -42,4 +43,14 @@ func (e visit) isOutdated(id registry.ID, r *resolver.Result, err error) bool {
 		r = refusal.Result
 	}
 	return r != nil && e.config.Outdated != nil && e.config.Outdated(id, r)
+}
+
+// cachedStrands returns a passport's strands as the resolver's cache has them now, or nil. It makes no request.
+func (e visit) cachedStrands(ctx context.Context, id registry.ID) []wire.Strand {
+	onlyCached := func(registry.Country) error { return errOutdated }
+	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Miss: onlyCached})
+	if err != nil {
+		return nil
+	}
+	return r.Strands
 }

@@ -32,7 +32,7 @@ type decision struct {
 	Time time.Time
 }
 
-// errOutdated means that a cached result does not fit the record's history: a passport was erased, or an organisation has changed.
+// errOutdated means that a cached result does not fit the record's history: the record has changed, or was erased.
 var errOutdated = errors.New("the record has changed since it was fetched")
 
 // historyOf returns the last operations of r whose numbers are below before, or the newest if that is no number.
@@ -42,20 +42,16 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 		return nil, err
 	}
 	replay := record.History()
-	if replay == nil {
+	if replay == nil || !sameVersion(r, replay) {
 		return nil, errOutdated
 	}
 
 	var decisions map[uint64][]decision
 	if r.Kind == registry.Organisation {
-		if !sameVersion(r, replay) {
-			return nil, errOutdated
-		}
 		decisions = decisionsOf(record)
 	}
 
-	// r may come from the cache. Later operations are left out, so that the page shows one version of the record.
-	end := min(r.Seq, replay.Lineage().Seq) + 1
+	end := r.Seq + 1
 	h := new(history)
 	if n, err := strconv.ParseUint(before, 10, 64); err == nil && n > 0 && n < end {
 		end = n
@@ -70,7 +66,7 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 	return h, nil
 }
 
-// sameVersion reports whether an organisation's history ends with the operation and the decision that r shows.
+// sameVersion reports whether a history ends with the operation that r shows, and an organisation's also with its decision.
 func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
 	if r.Head != replay.Lineage().Head {
 		return false

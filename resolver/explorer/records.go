@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -125,8 +126,11 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 
+		// The history's proof may also show that a strand or its provider has changed.
+		strands := e.cachedStrands(historyCtx, id)
 		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
-		if errors.Is(err, errOutdated) && !fresh {
+		strandsChanged := strands != nil && !reflect.DeepEqual(strands, e.cachedStrands(historyCtx, id))
+		if (errors.Is(err, errOutdated) || strandsChanged) && !fresh {
 			return e.lookUp(ctx, id, before, true)
 		}
 	}
@@ -178,8 +182,8 @@ func (p recordPage) Undoable() bool {
 	return (p.Status == registry.Deactivated || isMoving) && time.Now().Before(p.FinalAt.Millis().Time())
 }
 
-// StaleProvider reports whether a provider's endpoints come from an earlier proof, because its country is unreachable.
-func (p recordPage) StaleProvider(id registry.ID) bool { return p.Proofs[id].Stale }
+// ForeignProof returns the proof of a provider in another country, which can be older than the record's. It is zero for any other.
+func (p recordPage) ForeignProof(provider registry.ID) resolver.Proof { return p.Proofs[provider] }
 
 // Stolen reports whether the organisation has declared a listed key stolen.
 func (p recordPage) Stolen(k registry.Key) bool {

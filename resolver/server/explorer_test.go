@@ -42,7 +42,7 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
 	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
 	defer s.Close()
-	expectPage(t, explore(s, "record?id="+string(passport)), "https://vault.example/", "!can't reach")
+	expectPage(t, explore(s, "record?id="+string(passport)), "https://vault.example/", "Its details were current as of", "!can't reach")
 
 	abroadNode.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
 	skew.Store(int64(2 * resolver.DefaultRefresh))
@@ -170,4 +170,44 @@ func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	r.Erase()
 	node.Show(r.Seal())
 	expectPage(t, explore(s, route), "erased", "!Operation ")
+}
+
+// The result comes from the cache, and the history from the registry. The page must not show the older of the two.
+func TestExplorerShowsChangeThatHistoryReveals(t *testing.T) {
+	for name, row := range map[string]struct {
+		change func(*rogue.Registry)
+		want   []string
+	}{
+		"an update":            {(*rogue.Registry).Update, []string{"Operation 1:", "2 operations"}},
+		"a deactivation":       {(*rogue.Registry).Deactivate, []string{"deactivated", "!https://vault.example/"}},
+		"a withdrawal":         {func(r *rogue.Registry) { r.Accept(false) }, []string{"!https://vault.example/"}},
+		"a provider's new URL": {func(r *rogue.Registry) { r.MoveVault("https://new.example/") }, []string{"https://new.example/"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rogue.New()
+			node := rogue.NewNode()
+			defer node.Close()
+			node.Show(r.Seal())
+			s := resolverOf(t, r, node.URL)
+			route := "record?id=" + string(r.Alice)
+			expectPage(t, explore(s, route), "https://vault.example/")
+
+			var proofs atomic.Int32
+			unchanged := r.Seal()
+			node.Answer(func(w http.ResponseWriter, request *http.Request) {
+				if strings.Contains(request.URL.Path, string(r.Alice)) {
+					proofs.Add(1)
+				}
+				unchanged.ServeHTTP(w, request)
+			})
+			explore(s, route)
+			if got := proofs.Load(); got > 1 {
+				t.Errorf("an unchanged record was proved %d times, want once for its history", got)
+			}
+
+			row.change(r)
+			node.Show(r.Seal())
+			expectPage(t, explore(s, route), row.want...)
+		})
+	}
 }
