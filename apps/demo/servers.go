@@ -312,7 +312,7 @@ func (s *servers) walletURL() string { return "http://" + localhost(s.sh.vars["w
 func (s *servers) startSites(ctx context.Context, names ...string) error {
 	commands := map[string][]string{
 		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.sh.vars["vault"]},
-		"explorer": {"resolver"},
+		"explorer": {"resolver", "--follow", "all"},
 	}
 
 	for _, name := range names {

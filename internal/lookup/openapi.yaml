@@ -320,7 +320,7 @@ paths:
       tags: [reading]
       operationId: resolveBatch
       x-dcann-resolver: also
-      summary: Look up many records
+      summary: Look up many records in one batch
       description: |
         Looks up as many as 10,000 identifiers, and streams one line of JSON for each, in request order. The `consistency`
         guarantee applies at the moment the response starts.
@@ -370,7 +370,7 @@ paths:
       tags: [reading]
       operationId: resolveBatchAsJSON
       x-dcann-resolver: also
-      summary: Look up many records as one JSON array
+      summary: Look up a batch of records as one JSON array
       description: Works like `POST /v1/resolve`, for clients that cannot read NDJSON.
       parameters:
         - $ref: "#/components/parameters/consistency"
@@ -414,7 +414,7 @@ paths:
       tags: [reading]
       operationId: getChanges
       x-dcann-resolver: only
-      summary: Find out which records have changed
+      summary: Find out which records have changed, from the verified feed
       description: |
         Lists what has changed since a cursor in the countries that the resolver follows (`dcann resolver --follow`). The
         resolver verifies the list against each registry's signed log, so a node cannot leave a change out. If there is nothing
@@ -537,10 +537,13 @@ paths:
     get:
       tags: [reading]
       operationId: followEvents
-      summary: Stream changes
+      summary: Stream the feed of changes
       description: |
         Streams every change in the registry in order, and then stays open for new ones. Events are sent as NDJSON, or as
         server-sent events if `Accept` prefers `text/event-stream`. To poll instead, use `GET /v1/events.json`.
+
+        Each server-sent event is named after its `type`, so `EventSource.onmessage` receives nothing. Call `addEventListener`
+        for each type that you need, such as `update`.
 
         **To follow your customers,** compute the SHA-256 hash of each passport's identifier, in lower-case hexadecimal, and
         compare it with each event's `subject`. When it matches, look up the passport again with `consistency=linearizable`.

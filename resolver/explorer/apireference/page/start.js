@@ -205,6 +205,45 @@ const sayNoMatches = {
   },
 }
 
+/** The groups whose operations only read, also with POST. */
+const readingGroups = ['reading', 'resolution', 'proofs']
+
+/** Offers the button Execute for each operation that changes nothing. */
+const tryOnlyReads = {
+  statePlugins: {
+    spec: {
+      wrapSelectors: {
+        /**
+         * @param {unknown} _ the original selector
+         * @param {{specSelectors: {specJson: () => Entry}}} system
+         */
+        allowTryItOutFor:
+          (_, { specSelectors }) =>
+          (/** @type {unknown} */ _state, /** @type {string} */ path, /** @type {string} */ method) =>
+            method === 'get' ||
+            readingGroups.includes(specSelectors.specJson().getIn(['paths', path, method, 'tags', '0'])),
+      },
+    },
+  },
+}
+
+/** Shows NDJSON as text. Swagger UI takes it for JSON, and says that it cannot be parsed. */
+const showLinesAsText = {
+  wrapComponents: {
+    /**
+     * @param {unknown} body the original component
+     * @param {{React: {createElement: Function}}} system
+     */
+    responseBody:
+      (body, { React }) =>
+      (/** @type {{contentType?: string}} */ props) =>
+        React.createElement(
+          body,
+          props.contentType?.includes('ndjson') ? { ...props, contentType: 'text/plain' } : props,
+        ),
+  },
+}
+
 /** Labels the search field, which Swagger UI calls a filter by tag. */
 function labelSearch() {
   const field = document.querySelector('.operation-filter-input')
@@ -216,12 +255,12 @@ const startSwaggerUI = Reflect.get(window, 'SwaggerUIBundle')
 startSwaggerUI({
   dom_id: '#reference',
   url: `${base}openapi.yaml`,
-  plugins: [adaptOnLoad, sayNoMatches, { fn: { opsFilter } }],
+  plugins: [adaptOnLoad, sayNoMatches, tryOnlyReads, showLinesAsText, { fn: { opsFilter } }],
   filter: true,
   deepLinking: true,
   onComplete: labelSearch,
   defaultModelExpandDepth: 2, // shows the description of each field
-  supportedSubmitMethods: ['get'],
+  supportedSubmitMethods: methods,
   tryItOutEnabled: true,
   defaultModelsExpandDepth: 0,
   syntaxHighlight: { activated: false }, // it is slow for long responses

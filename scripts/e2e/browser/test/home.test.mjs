@@ -23,10 +23,11 @@ async function behindProxy(t, url) {
     const path = incoming.url.replace('%27', "'")
     if (!path.startsWith(`${prefix}/`)) return outgoing.writeHead(502).end('outside the prefix')
 
-    const forwarded = request(url + path.slice(prefix.length), { headers: incoming.headers }, (response) => {
+    const { method, headers } = incoming
+    const forwarded = request(url + path.slice(prefix.length), { method, headers }, (response) => {
       response.pipe(outgoing.writeHead(response.statusCode, response.headers))
     })
-    forwarded.on('error', () => outgoing.destroy()).end()
+    incoming.pipe(forwarded.on('error', () => outgoing.destroy()))
   })
 
   const [port] = await freePorts(1)
@@ -115,6 +116,25 @@ async function executeEveryGet(page) {
 }
 
 /**
+ * Finds the batch by a search, executes its example, and expects a line of text for each identifier.
+ * @param {import('playwright-core').Page} page
+ */
+async function executeBatch(page) {
+  await page.getByLabel('Search operations').fill('batch')
+  await page.locator('[data-path="/v1/records/{did}"]').waitFor({ state: 'detached' })
+  const batch = page.locator('.opblock-post', { has: page.locator('[data-path="/v1/resolve"]') })
+  assert.equal(await execute(batch, {}), '200')
+
+  const shown = await batch.locator('.live-responses-table .microlight').first().innerText()
+  const lines = shown.trim().split('\n')
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line).status),
+    [404, 404],
+  )
+  await page.getByLabel('Search operations').fill('')
+}
+
+/**
  * Checks the parts of the reference that are ours. Swagger UI's own markup is outside our control.
  * @param {import('playwright-core').Page} page
  * @param {string} name
@@ -168,6 +188,7 @@ test("a node's home page and API reference work offline and behind a path prefix
     ['grants keys', '/v1/records/{did}/jwks'],
     ['provider', '/v1/operations'],
     ['health', '/readyz'],
+    ['feed', '/v1/events'],
   ]) {
     await page.getByLabel('Search operations').fill('zebra')
     await page.getByText('No matches').waitFor()
@@ -183,6 +204,8 @@ test("a node's home page and API reference work offline and behind a path prefix
     Object.entries(statuses).filter(([, status]) => status !== '200'),
     [],
   )
+
+  await executeBatch(page)
 
   // A write is described, but cannot be sent.
   const write = page.locator('.opblock-post', { has: page.locator('[data-path="/v1/operations"]') })
@@ -231,6 +254,11 @@ test("a resolver's home page lists its countries, and its API reference only its
     Object.entries(statuses).filter(([, status]) => status !== '200'),
     [],
   )
+
+  await executeBatch(page)
+  await page.getByLabel('Search operations').fill('feed')
+  await page.locator('[data-path="/v1/resolve"]').waitFor({ state: 'detached' })
+  await page.locator('[data-path="/v1/changes"]').waitFor()
 
   // The wallet's host contains a resolver too.
   const atWallet = await fetch(hostURL('/docs/'))
