@@ -1,5 +1,5 @@
-// Package trustfile gives a server the current content of its trust file. The file changes when a registry is restored or
-// gets a new key, and the server must not need a restart for that.
+// Package trustfile gives a server, or dcann watch, the current content of its trust file. The file changes when a registry is
+// restored or gets a new key, and the process must not need a restart for that.
 package trustfile
 
 import (

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/watch/changes"
@@ -16,8 +17,8 @@ import (
 // round resolves all identifiers once, and reports what has changed.
 func (w *Watch) round(ctx context.Context) error {
 	first := map[string]int{}
-	missing := map[string]int{}
-	example := map[string]string{}
+	missing := map[outage]int{}
+	example := map[outage]string{}
 	w.untrusted = 0
 
 	for _, batch := range w.list.Batches {
@@ -36,8 +37,9 @@ func (w *Watch) round(ctx context.Context) error {
 				w.untrusted++
 			}
 			if facts == nil {
-				missing[string(refusal.Kind)]++
-				example[string(refusal.Kind)] = string(found.ID) + ": " + refusal.Detail
+				why := outage{refusal.Kind, cause.Of(refusal)}
+				missing[why]++
+				example[why] = string(found.ID) + ": " + refusal.Detail
 			} else {
 				answers = append(answers, found)
 				seen = append(seen, changes.Seen{ID: found.ID, Facts: facts, Shared: shared[found.ID]})
@@ -49,9 +51,9 @@ func (w *Watch) round(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if err != nil { // the refusal of a whole request says nothing of a record
-			kind := string(registry.Unavailable)
-			missing[kind] += len(batch.IDs) - asked
-			example[kind] = err.Error()
+			why := outage{registry.Unavailable, cause.Of(err)}
+			missing[why] += len(batch.IDs) - asked
+			example[why] = err.Error()
 		}
 
 		err = w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
@@ -84,18 +86,33 @@ func factsOf(found Answer) (changes.Facts, *registry.Error) {
 	return changes.Of(found.Record), &registry.Error{Kind: registry.Stale, Detail: "the resolver cannot reach its country"}
 }
 
-// tellOfOutages says when identifiers begin to have no answer, and when that is over.
-func (w *Watch) tellOfOutages(missing map[string]int, example map[string]string) {
-	for _, kind := range slices.Sorted(maps.Keys(missing)) {
-		if w.missing[kind] == 0 {
-			w.env.Say("WARNING: no new answer for %d of %d identifiers, so their last answers are kept: %s: %s", missing[kind],
-				w.list.size(), kind, example[kind])
+// outage is why an identifier has no answer.
+type outage struct {
+	kind  registry.Kind
+	cause cause.Cause
+}
+
+func (o outage) compare(other outage) int {
+	return cmp.Or(cmp.Compare(o.kind, other.kind), cmp.Compare(o.cause, other.cause))
+}
+
+// tellOfOutages warns once of each cause for which identifiers have no answer, and says when all that is over.
+func (w *Watch) tellOfOutages(missing map[outage]int, example map[outage]string) {
+	byKind := map[string]int{}
+	for _, why := range slices.SortedFunc(maps.Keys(missing), outage.compare) {
+		byKind[string(why.kind)] += missing[why]
+		if !w.warned[why] {
+			w.warned[why] = true
+			w.env.Say("WARNING: no new answer for %d of %d identifiers, so their last answers are kept: %s: %s", missing[why],
+				w.list.size(), why.kind, example[why])
 		}
 	}
+	maps.DeleteFunc(w.warned, func(why outage, _ bool) bool { return byKind[string(why.kind)] == 0 })
+
 	if len(missing) == 0 && len(w.missing) > 0 {
 		w.env.Say("all identifiers have an answer again")
 	}
-	w.missing = missing
+	w.missing = byKind
 }
 
 // Failure returns an error if the last round has left identifiers without an answer.

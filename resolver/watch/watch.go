@@ -54,13 +54,14 @@ type Watch struct {
 	store  *changes.Store
 	shared changes.Shared // only for a list without a name
 
-	missing   map[string]int // how many had no answer in the last round, by kind
-	untrusted int            // identifiers of the last round whose country the trust file or the zone lacks
+	missing   map[string]int  // how many had no answer in the last round, by kind
+	warned    map[outage]bool // those that have been reported, since their kind of failure began
+	untrusted int             // identifiers of the last round whose country the trust file or the zone lacks
 }
 
 // Open opens the file with the last answers of a list.
 func Open(env Env, list List, state State) (*Watch, error) {
-	w := &Watch{env: env, list: list}
+	w := &Watch{env: env, list: list, warned: map[outage]bool{}}
 	if err := w.openStore(state); err != nil {
 		return nil, err
 	}

@@ -151,3 +151,48 @@ func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
 		}
 	}
 }
+
+// A restored registry has a new log, which the old trust file lacks. The watch names each cause once, and needs no restart.
+func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var current atomic.Pointer[rogue.View]
+		node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if view := current.Load(); view != nil {
+				view.ServeHTTP(w, r)
+				return
+			}
+			w.WriteHeader(http.StatusBadGateway)
+		}))
+		defer node.Close()
+
+		original := rogue.New()
+		current.Store(new(original.Seal()))
+		p := newPerson(t, node.URL)
+		trust := p.writeFile("trust.txt", "log "+original.Key()+" "+node.URL+"\nquorum none\n")
+		watch := startCommand(t, nil, "watch", "--wallet", p.file("company"), "--trust", trust, "--answers", string(original.Alice))
+		defer watch.Stop(os.Interrupt)
+		expectOnce := func(text string) {
+			t.Helper()
+			time.Sleep(time.Minute)
+			if n := strings.Count(watch.Log(), text); n != 1 {
+				t.Fatalf("the output has %q %d times, want once", text, n)
+			}
+		}
+		expectOnce("first answers: 1 active")
+
+		current.Store(nil)
+		expectOnce("WARNING: no new answer")
+
+		restored := original.Restore(original)
+		restored.Deactivate()
+		current.Store(new(restored.Seal()))
+		expectOnce("get the new trust file")
+
+		p.writeFile("trust.txt", "log")
+		expectOnce("cannot be reloaded")
+
+		p.writeFile("trust.txt", "log "+restored.Key()+" "+node.URL+"\nquorum none\n")
+		expectOnce("-> deactivated")
+		expectOnce("all identifiers have an answer again")
+	})
+}

@@ -26,6 +26,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 	resolverserver "github.com/dcann/dcann/resolver/server"
+	"github.com/dcann/dcann/resolver/trustfile"
 )
 
 // SignKeyOf finds the id under which a company lists a key.
@@ -53,6 +54,10 @@ type Prover struct {
 	forList  bool                 // the command resolves a list
 	outages  *retrywindow.Windows // for lists
 
+	reloads  bool            // the command runs until it is stopped
+	reloaded *trustfile.File // nil unless the trust file is reloaded
+	warned   bool            // that it cannot be reloaded
+
 	Hint     registry.Country     // --hint
 	Follower *federation.Follower // nil without a root zone
 }
@@ -67,22 +72,32 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 
 	if zone, err := p.followZone(ctx, first); !errors.Is(err, program.ErrNoZone) {
 		p.Follower = zone
+		if err == nil && p.watchTrust(file.From, nil) {
+			return trustfile.Demanding(zone, p.reloaded.Signers), nil
+		}
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	nodes := strings.Split(s.Registry, ",")
-	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
-	if namesNodes && !s.Command.Flags().Changed("registry") {
-		nodes = nil
+	if p.watchTrust(file.From, p.nodesFor) {
+		return p.reloaded, nil
 	}
-	trust, err := resolver.Pinned(file.Text, nodes...)
+	trust, err := resolver.Pinned(file.Text, p.nodesFor(file.Trust)...)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}
 	return trust, nil
+}
+
+// nodesFor implements trustfile.Nodes. The URLs in the trust file outrank all but a typed --registry.
+func (p *Prover) nodesFor(file *proof.Trust) []string {
+	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
+	if namesNodes && !p.session.Command.Flags().Changed("registry") {
+		return nil
+	}
+	return strings.Split(p.session.Registry, ",")
 }
 
 // followZone refreshes the root zone. Meanwhile it connects to the countries of the first records, by the stored copy of the

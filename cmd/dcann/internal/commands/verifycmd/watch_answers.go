@@ -27,9 +27,9 @@ const watchAnswersHelp = `Watches passports or a whole registry for changes.
 
 With a list, or with --answers and identifiers, it reports changes to their verified results: a
 vault moves or withdraws, a provider is suspended, keys change, or a passport moves or ends. It
-resolves them in rounds like dcann resolve, with a trust file or a root zone. -o json prints one
-line per identifier, with its changes and its new result. The --retry timer restarts for each batch
-or verified identifier.
+resolves them in rounds like dcann resolve, with a trust file or a root zone, and reloads either when
+it changes. -o json prints one line per identifier, with its changes and its new result. The --retry
+timer restarts for each batch or verified identifier.
 
 ` + lists.Help + `
 
@@ -59,12 +59,12 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 
 	var resolve lists.Resolver
 	rested := func() {}
-	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForList(ctx, s, true) })
+	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForWatch(ctx, s) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
 		resolve = p.Each(true)
-		rested = p.Waited.Clear
+		rested = p.NextRound
 		if p.Follower != nil && !opts.untilNow {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
