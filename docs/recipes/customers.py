@@ -2,16 +2,24 @@
 # Your application inserts and deletes identifiers in the table customers, and reads the view usable.
 import json
 import os
+import re
 import sqlite3
 import sys
 import time
+from base64 import b64encode
 from datetime import datetime
 from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
+from urllib.parse import unquote_to_bytes, urlsplit
 from urllib.request import Request, urlopen
 
-RESOLVER = os.environ["RESOLVER"].rstrip("/")
+url = urlsplit(os.environ["RESOLVER"].rstrip("/"))  # it may have USER:PASSWORD@, for a proxy in front of the resolver
+credentials, _, host = url.netloc.rpartition("@")
+if re.fullmatch(r"localhost|127(\.\d+){3}|::1", url.hostname or ""):
+    os.environ["no_proxy"] = "*"  # urllib would send even this host's requests to http_proxy
+
+RESOLVER = url._replace(netloc=host).geturl()
 RATE = float(os.environ.get("RATE", 50))  # lookups a second: half of the resolver's --misses-per-second
 BURST = 100 * RATE
 RESERVE = 20 * RATE  # the part of the burst that is only for customers whose own token has changed
@@ -41,8 +49,16 @@ db.executescript("""
 
 def call(path: str, body: list[str] | None = None) -> Any:
     data = json.dumps(body).encode() if body else None
-    with urlopen(Request(RESOLVER + path, data, {"Content-Type": "application/json"}), timeout=30) as response:
-        return json.load(response)
+    request = Request(RESOLVER + path, data, {"Content-Type": "application/json", "User-Agent": "dcann-customers"})
+    if credentials:
+        request.add_unredirected_header("Authorization", "Basic " + b64encode(unquote_to_bytes(credentials)).decode())
+
+    try:
+        with urlopen(request, timeout=30) as response:
+            return json.load(response)
+    except HTTPError as error:
+        print(f"{error.code}: {error.read(1000).decode(errors='replace')}", file=sys.stderr)
+        raise
 
 
 def read_changes(wait: bool) -> tuple[str, bool]:
@@ -102,10 +118,11 @@ while True:
         if len(ids) < BATCH and not more:
             time.sleep(0.2)
     except HTTPError as error:
-        print(f"{error.code}: {error.read().decode()}", file=sys.stderr)
-        if error.code < 500 and error.code != 429:
+        from_resolver = error.headers.get_content_type() == "application/problem+json"  # a proxy's page proves nothing
+        if from_resolver and error.code < 500 and error.code not in (408, 429):
             sys.exit(1)
-        time.sleep(int(error.headers.get("Retry-After", 1)))
-    except (OSError, HTTPException, json.JSONDecodeError) as error:
+        seconds = error.headers.get("Retry-After", "")  # a proxy may send a date, or ask for hours
+        time.sleep(min(max(int(seconds), 1), 60) if seconds.isdecimal() else 1)
+    except (OSError, HTTPException, json.JSONDecodeError, UnicodeDecodeError) as error:
         print(f"the resolver cannot be reached: {error}", file=sys.stderr)
         time.sleep(1)

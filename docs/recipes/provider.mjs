@@ -8,6 +8,7 @@ import { SignJWT } from 'jose'
 
 const [command, keyFile, ...args] = process.argv.slice(2)
 const registry = process.env.DCANN_REGISTRY.split(',')[0].trim().replace(/\/$/, '') // any node accepts writes
+if (new URL(registry).username) throw new Error('DCANN_REGISTRY must not have USER:PASSWORD@, which fetch cannot use')
 const now = () => Math.floor(Date.now() / 1000)
 const endpointAt = (url) => ({ protocol: 'urn:ietf:rfc:9110', url })
 const signKey = (id, file) => ({ id, key: multikey(file), use: ['sign'] })

@@ -25,6 +25,9 @@ def require_p256(key: object, file: str) -> None:
 
 
 registry = os.environ["DCANN_REGISTRY"].split(",")[0].strip().rstrip("/")  # any node accepts writes
+is_local = urlsplit(registry).hostname in ("localhost", "127.0.0.1", "::1")
+if is_local:
+    os.environ["no_proxy"] = "*"  # requests would use http_proxy even for this host
 command, key_file, *args = sys.argv[1:]
 private_key = serialization.load_pem_private_key(Path(key_file).read_bytes(), password=None)
 require_p256(private_key, key_file)
@@ -110,7 +113,7 @@ def fetch_bundle(provider: str) -> list[object]:
 
 def may_follow(url: str) -> bool:
     """A registry chooses the URLs of a referral, and must not reach your network with them. A local test registry may."""
-    if urlsplit(registry).hostname in ("localhost", "127.0.0.1", "::1"):
+    if is_local:
         return True
     try:
         # The URL is parsed as it will be sent.

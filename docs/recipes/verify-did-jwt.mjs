@@ -11,6 +11,7 @@ import { Resolver } from 'did-resolver'
 
 const [grant, passport, company] = process.argv.slice(2)
 const records = `${process.env.RESOLVER}/v1/records`
+if (new URL(records).username) throw new Error('RESOLVER must not have USER:PASSWORD@, which fetch cannot use')
 
 // The holder may have a new device, whose key the resolver has not cached.
 const cached = new Resolver(getResolver({ url: process.env.RESOLVER }))

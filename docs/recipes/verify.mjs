@@ -3,6 +3,7 @@ import { createRemoteJWKSet, jwtVerify } from 'jose'
 
 const [grant, passport, company] = process.argv.slice(2)
 const records = `${process.env.RESOLVER}/v1/records`
+if (new URL(records).username) throw new Error('RESOLVER must not have USER:PASSWORD@, which fetch cannot use')
 
 // The holder may have a new device, whose key the resolver has not cached.
 const jwks = `${records}/${passport}/jwks`

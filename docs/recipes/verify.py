@@ -10,8 +10,8 @@ import os
 import re
 import sys
 from pathlib import Path
-from urllib.parse import quote
-from urllib.request import urlopen
+from urllib.parse import quote, unquote, urlsplit
+from urllib.request import HTTPBasicAuthHandler, HTTPPasswordMgrWithPriorAuth, build_opener, install_opener, urlopen
 
 import jwt
 
@@ -27,7 +27,18 @@ if os.path.isfile(grant):
 if grant.count(".") != 2 or not passport.startswith("did:") or not company.startswith("did:"):
     sys.exit(__doc__)
 
-records = f"{os.environ['RESOLVER']}/v1/records"
+url = urlsplit(os.environ["RESOLVER"].rstrip("/"))
+records = url._replace(netloc=url.netloc.rpartition("@")[2]).geturl() + "/v1/records"
+
+# PyJWT uses urllib too, which cannot read USER:PASSWORD@, and would send even this host's requests to http_proxy.
+if re.fullmatch(r"localhost|127(\.\d+){3}|::1", url.hostname or ""):
+    os.environ["no_proxy"] = "*"
+passwords = HTTPPasswordMgrWithPriorAuth()
+if url.username is not None:
+    passwords.add_password(None, records, unquote(url.username), unquote(url.password or ""), is_authenticated=True)
+opener = build_opener(HTTPBasicAuthHandler(passwords))
+opener.addheaders = [("User-Agent", "dcann-verify")]
+install_opener(opener)
 
 # A key that the resolver has not cached may belong to a new device.
 cached = jwt.PyJWKClient(f"{records}/{passport}/jwks", lifespan=60)

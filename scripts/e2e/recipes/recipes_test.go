@@ -23,13 +23,15 @@ func TestRecipes(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	tests := map[string]func(*testing.T){
-		"pages":            testPagesShowRecipes,
-		"grants":           s.testGrants,
-		"libraries":        s.testLibraries,
-		"Python arguments": s.testPythonArguments,
-		"did-resolver":     s.testDIDResolver,
-		"types":            s.testTypes,
-		"generated client": s.testGeneratedClient,
+		"pages":             testPagesShowRecipes,
+		"grants":            s.testGrants,
+		"libraries":         s.testLibraries,
+		"Python arguments":  s.testPythonArguments,
+		"resolver password": s.testVerifyBehindPassword,
+		"resolver's proxy":  s.testCustomersBehindProxy,
+		"did-resolver":      s.testDIDResolver,
+		"types":             s.testTypes,
+		"generated client":  s.testGeneratedClient,
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
