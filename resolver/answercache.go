@@ -54,8 +54,9 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 	cacheable := c.mayUseCache(q)
 	if cacheable {
-		if a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash); a != nil && !q.After.precedes(a) {
-			return q.After.withWatch(a.withZoneStatus(reg), reg), nil
+		a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash)
+		if a != nil && c.fetcher.followers.suits(q.After, a) {
+			return c.fetcher.followers.withWatch(q.After, a.withZoneStatus(reg), reg), nil
 		}
 	}
 
@@ -101,7 +102,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		q.Miss = nil // the caller's rate limit has already counted this lookup
 		return c.get(ctx, country, id, q, ttl)
 	}
-	return q.After.withWatch(a.clone().withZoneStatus(reg), reg), nil
+	return c.fetcher.followers.withWatch(q.After, a.clone().withZoneStatus(reg), reg), nil
 }
 
 // limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed

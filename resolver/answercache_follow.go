@@ -28,11 +28,13 @@ type ttlExtension struct {
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// ttlExtensionOf returns the data for extending an answer, or nil if the answer must expire as usual. A passport that has
-// moved away is excluded, because a purge changes its answer without adding a leaf. An answer affected by a restore is
-// excluded, because it also depends on what this resolver has stored.
+// canBeExtended is false for an absence, and for a passport that has moved away: a purge changes its answer without adding a leaf.
+func (a *answer) canBeExtended() bool { return a.Status != "" && a.Status != registry.Moved }
+
+// ttlExtensionOf returns the data for extending an answer, or nil if the answer must expire as usual. An answer affected by a
+// restore is excluded, because it also depends on what this resolver has stored.
 func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
-	if !l.followed || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
+	if !l.followed || !found.canBeExtended() || len(l.lost) > 0 {
 		return nil
 	}
 

@@ -20,19 +20,35 @@ import (
 // A caller looks up again each result whose Watch has a changed token, or a token of a country to recheck. It sets Query.After
 // to the new cursor. A result that has no Watch must be looked up again later.
 func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cursor) {
-	for {
+	r.AwaitChanges(ctx, after)
+	return r.changesAfter(after)
+}
+
+// AwaitChanges is the wait of Changes. A server calls it first, so that its waiting requests hold no pages in memory.
+func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
+	for ctx.Err() == nil {
 		published := r.fetcher.followers.nextState() // before the read, so that no state is missed
-		changes, next := r.changesAfter(after)
-		if !maps.Equal(next.marks, after.marks) {
-			return changes, next
+		if r.hasNews(after) {
+			return
 		}
 
 		select {
 		case <-published:
 		case <-ctx.Done():
-			return changes, next
 		}
 	}
+}
+
+// hasNews reports whether changesAfter would advance the cursor.
+func (r *Resolver) hasNews(after Cursor) bool {
+	for country, w := range r.fetcher.followers.all() {
+		state := w.state.Load()
+		mark := after.marks[country]
+		if place := w.placeOf(mark, state); place == lostTrack || place == inTable && mark.Size < state.mark.Size {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
@@ -44,7 +60,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
 		mark := after.marks[country]
-		end := state.mark()
+		end := state.mark
 		room := int64(wire.MaxChanged - len(changes.Changed))
 
 		var keys []follow.ShortKey
@@ -57,9 +73,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 			mark = end
 		case inTable:
 			var kept bool
-			mark.Size = min(end.Size, mark.Size+room)
-			keys, kept = state.table.Changed(after.marks[country].Size, mark.Size)
-			if !kept { // the table has just dropped them, so the next call finds lostTrack
+			if keys, mark, kept = state.changesSince(mark, room); !kept { // so the next call finds lostTrack
 				changes.More = true
 				continue
 			}
@@ -69,7 +83,6 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 		}
 
 		if mark.Size == end.Size {
-			mark = end
 			changes.AsOf[country] = state.proof.AsOf
 		} else {
 			changes.More = true
@@ -83,12 +96,16 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	return changes, next
 }
 
-// mark returns the newest checkpoint whose leaves are all verified.
-func (f *followed) mark() logMark {
-	if f.table == nil {
-		return logMark{}
+// changesSince returns the subjects of at most limit leaves after a mark, and the mark after them. kept is false if the table has
+// just dropped these leaves.
+func (f *followed) changesSince(mark logMark, limit int64) (_ []follow.ShortKey, next logMark, kept bool) {
+	next = logMark{Log: mark.Log, Size: min(f.mark.Size, mark.Size+limit)}
+	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
+		return nil, mark, false
 	}
-	return logMark{identityOf(f.proof.Origin, f.reg), f.proof.Size, f.proof.AsOf.Millis()}
+
+	keys, kept := f.table.Changed(mark.Size, next.Size)
+	return keys, next, kept
 }
 
 // newestChanges returns the subjects of at most limit leaves after a size, as far as the table has them. A recheck takes long, and
@@ -114,30 +131,48 @@ const (
 
 // placeOf also requests the older leaves that a mark needs, as after a restart.
 func (w *follower) placeOf(mark logMark, state *followed) place {
-	end := state.mark()
-	switch {
-	case state.table == nil:
+	if state.table == nil {
 		return notYetKnown
-	case mark.Log != end.Log && mark.AsOf > end.AsOf: // another resolver has already seen a restore, or new keys
-		return notYetKnown
-	case mark.Log != end.Log:
+	}
+
+	end := state.mark
+	facts := state.table.Facts() // first, so that contradicts sees every leaf that these facts cover
+	if mark.Log != end.Log || state.contradicts(mark) {
+		if mark.Content.Second() > end.Content.Second() { // another resolver has already seen a restore, a rollback or new keys
+			return notYetKnown
+		}
 		return lostTrack
 	}
 
-	facts := state.table.Facts()
 	facts.To = end.Size // the table may have grown beyond that checkpoint
 	if mark.Size > facts.To || facts.LastBarrier > facts.To {
 		return notYetKnown
 	}
 
-	switch verdict := follow.Decide(facts, mark.Size); {
-	case verdict == follow.Unchanged:
+	last := mark.Size - 1 // this leaf shows whether the mark is of the same branch
+	switch {
+	case follow.Decide(facts, mark.Size) == follow.Unknown: // a later leaf may affect every answer
+		return lostTrack
+	case last >= facts.From:
 		return inTable
-	case verdict == follow.Unread && mark.Size >= state.table.Oldest():
-		w.want(mark.Size)
+	case last > state.table.Oldest():
+		w.want(last)
 		return notYetKnown
 	}
 	return lostTrack
+}
+
+// contradicts reports whether a mark is known to be of another branch of the followed log, as after a rollback of the registry.
+func (f *followed) contradicts(mark logMark) bool {
+	if mark.Log != f.mark.Log {
+		return false
+	}
+	if mark.Size > f.mark.Size { // within one log, time never goes back
+		return mark.Content.Second() < f.mark.Content.Second()
+	}
+
+	known, kept := f.table.Fingerprint(mark.Size)
+	return kept && !mark.Content.Matches(known)
 }
 
 func tokenOf(country registry.Country, key follow.ShortKey) string {
@@ -145,14 +180,28 @@ func tokenOf(country registry.Country, key follow.ShortKey) string {
 }
 
 // precedes reports whether an answer is older than the cursor, so that Changes would not list what it lacks.
-func (c *Cursor) precedes(a *answer) bool { return c != nil && a.Proof.Size < c.marks[a.country].Size }
+func (c *Cursor) precedes(a *answer) bool { return a.Proof.Size < c.marks[a.country].Size }
+
+// suits reports whether a cached answer can serve a lookup with this cursor, which may be nil. An answer that was fetched before
+// its country was followed cannot get tokens.
+func (f *followers) suits(c *Cursor, a *answer) bool {
+	if c == nil {
+		return true
+	}
+	lacksTokens := a.Extensible == nil && a.canBeExtended() && f.of(a.country) != nil
+	return !c.precedes(a) && !lacksTokens
+}
 
 // withWatch sets a.Watch if Changes, from the cursor on, lists each change to the answer. It returns a. c may be nil.
-func (c *Cursor) withWatch(a *answer, reg Registry) *answer {
+func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	if c == nil || c.precedes(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a
 	}
-	if c.marks[a.country].Log != identityOf(a.Proof.Origin, reg) {
+	mark := c.marks[a.country]
+	if mark.Log != identityOf(a.Proof.Origin, reg) {
+		return a
+	}
+	if w := f.of(a.country); w != nil && w.state.Load().contradicts(mark) {
 		return a
 	}
 

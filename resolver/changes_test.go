@@ -211,3 +211,220 @@ func TestListedCountriesAreFollowedWhileListed(t *testing.T) {
 		}
 	})
 }
+
+// rollBack replaces the registry by a branch of it, and the resolver by one with an empty cache.
+func (d *distant) rollBack(branch *rogue.Registry) {
+	d.Registry = branch
+	d.publish()
+	d.options.Cache = NewMemory(1000)
+	d.restart()
+}
+
+func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
+	const lost = 50
+	for name, row := range map[string]struct {
+		grown int // after the rollback
+		later time.Duration
+	}{
+		"the log is still shorter":         {0, time.Minute},
+		"the same size at the same time":   {lost - 1, 0},
+		"the log is longer":                {2 * lost, time.Minute},
+		"the cursor lies before the table": {3 * tileWidth, time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			whileFollowing(t, func(d *distant) {
+				image := d.Fork()
+				d.Grow(lost)
+				d.publish()
+				image.Skew += row.later
+				image.Update()
+				image.Grow(row.grown)
+				sealed := image.Seal()
+				time.Sleep(onePoll)
+				_, cursor := d.changes(Cursor{})
+
+				d.advance(row.later)
+				d.serve("node", withConsistencyProof(sealed))
+				d.options.Cache = NewMemory(1000)
+				d.restart()
+				got, next := d.changes(cursor)
+				if len(got.Recheck) != 1 {
+					d.Fatalf("got %+v, want a recheck", got)
+				}
+				if d.watchOfAlice(cursor) != nil || d.watchOfAlice(next) == nil {
+					d.Error("want tokens only for the new cursor")
+				}
+				if got, _ := d.changes(next); got.Recheck != nil {
+					d.Errorf("with the new cursor: got %+v, want no second recheck", got)
+				}
+			})
+		})
+	}
+}
+
+// A resolver that remembers the lost branch cannot follow the log any more. It must not take turns at demanding a recheck.
+func TestResolverOfLostBranchWaitsForCursor(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		image := d.Fork()
+		d.Grow(50)
+		d.skip(0)
+		stuck := d.resolver
+
+		d.resolver = nil
+		d.rollBack(image)
+		_, cursor := d.changes(Cursor{})
+		d.resolver = stuck
+		if got, _ := d.changes(cursor); got.Cursor != cursor.String() || len(got.AsOf) > 0 || got.Recheck != nil {
+			d.Errorf("got %+v, want the same cursor and nothing else", got)
+		}
+	})
+}
+
+// Each resolver has its own cache, and has seen other checkpoints. The first page ends between two seals.
+func TestResolversAcceptEachOthersCursors(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		_, cursor := d.changes(Cursor{})
+		d.Grow(wire.MaxChanged + 10)
+		d.Update()
+		listed := 0
+		for range 3 {
+			d.rollBack(d.Registry)
+			got, next := d.changes(cursor)
+			if got.Recheck != nil || got.Cursor == cursor.String() {
+				d.Fatalf("got the recheck %v and the cursor %s, want only a new cursor", got.Recheck, got.Cursor)
+			}
+			cursor = next
+			listed += len(got.Changed)
+		}
+		if want := wire.MaxChanged + 11; listed != want {
+			d.Errorf("got %d changes, want %d", listed, want)
+		}
+	})
+}
+
+// Companies have stored such cursors, and a resolver of 0.21.0 hands them out during a rolling upgrade.
+func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
+	const stored = "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAVAAABovUA9z2bt2xR"
+	old := rogue.Must(ParseCursor(stored)).marks["xz"]
+	if signed := time.Date(2027, 1, 8, 11, 13, 30, 0, time.UTC); old.Size != 21 || old.Content.Second() != signed.Unix() {
+		t.Errorf("got %+v, want the size 21 at %s", old, signed)
+	}
+
+	whileFollowing(t, func(d *distant) {
+		if got, _ := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: old}}); got.Recheck != nil {
+			d.Errorf("a cursor from the future: got %+v, want no recheck", got)
+		}
+
+		first, cursor := d.changes(Cursor{})
+		d.Update()
+		d.skip(0)
+		// The time of a proof can be a witness's, in whole seconds. A much earlier time is that of a lost branch.
+		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
+			mark := cursor.marks[rogue.Country]
+			mark.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
+			got, next := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: mark}})
+			if len(got.Recheck) != rechecks || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
+				d.Errorf("%s earlier: got %+v, want Alice and %d rechecks", earlier, got, rechecks)
+			}
+			if got, _ = d.changes(next); got.Recheck != nil {
+				d.Errorf("%s earlier: the next cursor gets %+v", earlier, got)
+			}
+		}
+	})
+}
+
+func TestCursorOf200CountriesFitsHeader(t *testing.T) {
+	c := Cursor{map[registry.Country]logMark{}}
+	for i := range byte(200) {
+		c.marks[registry.Country([]byte{'a' + i/26, 'a' + i%26})] = logMark{Size: 1 << 40, Content: -1}
+	}
+	if got := len(c.String()); got > 7<<10 {
+		t.Errorf("the cursor has %d characters: want 1 KiB of an 8 KiB header left for the rest of the request", got)
+	}
+}
+
+func TestChangesResumeOnSlowLink(t *testing.T) {
+	for name, row := range map[string]struct {
+		bytesPerSecond int
+		restart        bool // the follower then reads the leaves backwards
+		within         time.Duration
+	}{
+		"after a restart, at 1 Mbit/s":   {125_000, true, 30 * time.Second},
+		"after a restart, at 64 kbit/s":  {8_000, true, 10 * time.Minute},
+		"after an outage, at 100 kbit/s": {12_500, false, 3 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			whileFollowing(t, func(d *distant) {
+				d.useSlowLine(row.bytesPerSecond, 1000)
+				_, cursor := d.changes(Cursor{})
+				d.Update()
+				d.Grow(9000)
+				d.publish()
+				if row.restart {
+					d.restart()
+				}
+
+				var got wire.Changes
+				for began := time.Now(); got.Changed == nil; got, _ = d.changes(cursor) {
+					if time.Since(began) > row.within {
+						d.Fatalf("got %+v after %s, want the changes", got, row.within)
+					}
+					d.publish()
+				}
+				if got.Recheck != nil || !slices.Contains(got.Changed, tokenOfRecord(d.Alice)) {
+					d.Errorf("got %d changes and the recheck %v, want Alice and no recheck", len(got.Changed), got.Recheck)
+				}
+			})
+		})
+	}
+}
+
+func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		_, cursor := d.changes(Cursor{})
+		d.Grow(3 * tileWidth)
+		v := d.Seal()
+		isOldTile := func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/entries/001") }
+		refuse := func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
+		d.serve("node", routeIf(isOldTile, http.HandlerFunc(refuse), v))
+
+		var last atomic.Pointer[Error]
+		d.options.OnFetch = func(_ registry.Country, failure *Error) { last.Store(failure) }
+		d.restart()
+		d.changes(cursor)
+		if e := last.Load(); e == nil || !strings.Contains(e.Detail, "older log entries") {
+			d.Errorf("the last report is %v, want the failure to read older entries", e)
+		}
+
+		d.skip(0)
+		time.Sleep(backfillPause)
+		if got, _ := d.changes(cursor); len(got.Changed) != 3*tileWidth || last.Load() != nil {
+			d.Errorf("got %d changes and the report %v, want all changes and a recovery", len(got.Changed), last.Load())
+		}
+	})
+}
+
+// A new server has no root zone yet, or has answered a lookup just before it began to follow.
+func TestResultsHaveTokensAsSoonAsCountryIsFollowed(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		var listed atomic.Value
+		listed.Store([]registry.Country{})
+		d.options.FollowListed = func() []registry.Country { return listed.Load().([]registry.Country) }
+		d.restart()
+		d.mustResolve(d.Alice)
+
+		listed.Store([]registry.Country{rogue.Country})
+		time.Sleep(pollEvery / 10)
+		if len(d.resolver.FollowLag()) != 1 {
+			d.Error("the first listed country is not followed at once")
+		}
+
+		_, cursor := d.changes(Cursor{})
+		if d.watchOfAlice(cursor) == nil {
+			d.Error("a result that was cached before has no tokens")
+		}
+		if took := d.measure(func() { d.watchOfAlice(cursor) }).took; took > 0 {
+			d.Errorf("the next lookup took %s, want a cached result", took)
+		}
+	})
+}

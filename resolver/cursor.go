@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
 // Cursor is a position in the log of each followed country: see Resolver.Changes. It is valid at any resolver that trusts the
@@ -18,11 +19,11 @@ type Cursor struct {
 	marks map[registry.Country]logMark
 }
 
-// logMark is a checkpoint up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
+// logMark is the point up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
 type logMark struct {
-	Log  logIdentity
-	Size int64
-	AsOf registry.Millis // orders the marks of different logs
+	Log     logIdentity
+	Size    int64
+	Content follow.Fingerprint // of the log at Size; its time orders the marks of different logs
 }
 
 // logIdentity stands for a log, and the keys and root zone that verify it. If it differs, any answer may differ.

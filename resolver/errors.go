@@ -86,8 +86,17 @@ var refusals = map[Kind]registry.Kind{
 	Unverifiable: registry.Unverifiable, CacheFailed: registry.Internal,
 }
 
+// diskFullRetryAfter is long, because an operator must first free some space.
+const diskFullRetryAfter = 10 * time.Second
+
 // Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
+	// The detail of a CacheFailed has paths, which a server hides only for the kind Internal.
+	if why := cause.Of(e); e.Kind == CacheFailed && (why == cause.DiskFull || why == cause.DiskQuota) {
+		return &registry.Error{Kind: registry.Unavailable, RetryAfter: diskFullRetryAfter, Cause: e.cause,
+			Detail: "the resolver's disk is full, so it cannot store new proofs: try again later, or use another resolver"}
+	}
+
 	country := cmp.Or(e.Result, new(Result)).To
 	if e.Kind.outage() {
 		country = e.Country

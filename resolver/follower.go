@@ -18,10 +18,9 @@ import (
 
 const (
 	pollEvery      = 2 * time.Second
-	followedLeaves = 1 << 20        // the capacity of a country's table
-	leavesAtOnce   = 32 * tileWidth // the number of leaves read in one round trip
-	backfillTakes  = 2 * pollEvery  // timeout of one backfill step, which delays the next poll
-	backfillPause  = time.Minute    // backoff after a failed backfill
+	followedLeaves = 1 << 20       // the capacity of a country's table
+	backfillTakes  = 2 * pollEvery // timeout of one backfill step, which delays the next poll
+	backfillPause  = time.Minute   // backoff after a failed backfill
 
 	// nextNodeEvery is how often the follower switches nodes. A node can hide a public strand without any trace in the
 	// log, so an answer's daily refetches should not all go to the same node.
@@ -39,6 +38,8 @@ type follower struct {
 
 	state  atomic.Pointer[followed]
 	wanted atomic.Int64 // the earliest leaf position that a lookup needs before the table's start; 0 if none
+
+	pollStep, backfillStep stepSize // only run uses them
 }
 
 // followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
@@ -49,12 +50,14 @@ type followed struct {
 	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
 
 	proof  Proof     // describes the newest checkpoint whose leaves are all verified
+	mark   logMark   // the same checkpoint, for cursors
 	polled time.Time // start time of the last complete poll; initially, the follower's start time
 	doubt  bool      // the log may have new leaves since that poll, which are not yet verified
 }
 
 func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(merkle.Key)) *follower {
-	w := &follower{fetcher: f, trust: trust, country: country, erased: erased, slot: slotOf(keyOf(string(country) + "\nfollowed"))}
+	w := &follower{fetcher: f, trust: trust, country: country, erased: erased, slot: slotOf(keyOf(string(country) + "\nfollowed")),
+		pollStep: largestStep, backfillStep: largestStep}
 	w.state.Store(&followed{polled: f.options.Now()})
 	return w
 }
@@ -86,15 +89,21 @@ func (w *follower) run(ctx context.Context) {
 		}
 
 		// The first poll is not reported: a new server may still be fetching its root zone.
-		if w.fetcher.options.OnFetch != nil && !first && (failure != nil || failing) {
-			w.fetcher.options.OnFetch(w.country, failure)
-		}
-		failing = failure != nil
-
-		if now := time.Now(); !failing && !pause.has(now) {
-			if err := w.backfill(ctx); err != nil {
-				pause = period{now, now.Add(backfillPause)}
+		report := !first
+		paused := pause.has(time.Now())
+		if failure == nil && !paused {
+			if failure = w.backfill(ctx); failure != nil {
+				pause = period{time.Now(), time.Now().Add(backfillPause)}
+				report = ctx.Err() == nil
 			}
+		}
+
+		// A failed backfill has not recovered until it is tried again.
+		if failure != nil || failing && !paused {
+			if report && w.fetcher.options.OnFetch != nil {
+				w.fetcher.options.OnFetch(w.country, failure)
+			}
+			failing = failure != nil
 		}
 
 		select {
@@ -107,7 +116,7 @@ func (w *follower) run(ctx context.Context) {
 	}
 }
 
-// poll reads the log up to its newest checkpoint, or at most leavesAtOnce leaves.
+// poll reads the log up to its newest checkpoint, or one step towards it.
 func (w *follower) poll(ctx context.Context) *Error {
 	reg, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
@@ -116,15 +125,17 @@ func (w *follower) poll(ctx context.Context) *Error {
 
 	began := w.fetcher.options.Now()
 	last := w.state.Load()
+	step := w.pollStep
 	var answered atomic.Bool
 	found, failure := w.fetcher.ask(ctx, w.country, reg, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
-		err = l.readNewLeaves(ctx, last, reg.trustVersion())
+		err = l.readNewLeaves(ctx, last, reg.trustVersion(), int64(step))
 		if !errors.Is(err, registry.Unavailable) {
 			answered.Store(true)
 		}
 		return err
 	})
+	w.pollStep = step.next(w.fetcher.options.Now().Sub(began), w.fetcher.options.Timeout, failure != nil)
 
 	// If no node responded, cached answers stay extended up to the last complete poll. Any other failure stops all
 	// extensions at once.
@@ -145,6 +156,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 	next.doubt = next.end.Size() < next.head.Size
 	if !next.doubt {
 		next.proof = found.proof
+		next.mark = logMark{Log: identityOf(next.head.Origin, reg), Size: next.head.Size}
+		next.mark.Content, _ = next.table.Fingerprint(next.head.Size) // the table ends with that leaf
 		next.polled = began
 	}
 	w.publish(&next)
@@ -185,23 +198,35 @@ func (w *follower) want(position int64) {
 
 // backfill reads one batch of the leaves before the table's start, if a lookup or a cursor has requested them. This makes
 // answers on disk usable again soon after a restart. A resolver without such answers reads no old leaves.
-func (w *follower) backfill(ctx context.Context) error {
+func (w *follower) backfill(ctx context.Context) *Error {
 	state := w.state.Load()
 	wanted := w.wanted.Load()
 	to := state.table.Facts().From
-	from := max(wanted, to-leavesAtOnce, state.table.Oldest())
+	step := w.backfillStep
+	from := max(wanted, to-int64(step), state.table.Oldest())
 	if wanted == 0 || from >= to {
 		w.wanted.CompareAndSwap(wanted, 0)
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, backfillTakes)
-	defer cancel()
+	// The smallest step has only the usual timeouts, so that it succeeds wherever a poll does.
+	began := time.Now()
+	if step > smallestStep {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, backfillTakes)
+		defer cancel()
+	}
 	found, failure := w.fetcher.ask(ctx, w.country, state.reg, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
 		return l.readLeavesAt(ctx, state.head, from, to)
 	})
+	w.backfillStep = step.next(time.Since(began), backfillTakes, failure != nil)
+
+	if failure != nil && w.backfillStep < step { // the link is slow: the next poll is followed by a smaller step
+		return nil
+	}
 	if failure != nil {
+		failure.Detail = "cannot read the older log entries that a cursor or a cached result needs: " + failure.Detail
 		return failure
 	}
 	w.add(state.table, found.leaves)

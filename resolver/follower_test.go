@@ -234,7 +234,7 @@ func TestRestartRereadsTheLeavesThatAnswersNeed(t *testing.T) {
 func TestFollowerCatchesUpInSteps(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.mustResolve(d.Vault)
-		d.Grow(leavesAtOnce)
+		d.Grow(largestStep)
 		d.Update()
 		d.advance(time.Hour)
 		v := d.publish()

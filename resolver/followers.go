@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -55,13 +56,15 @@ func (c *answerCache) startFollowers() {
 	}
 
 	c.fetcher.runner.Go(func(ctx context.Context) {
-		for checks := time.Tick(pollEvery); ; {
-			c.followOnly(c.options.FollowListed())
-			select {
-			case <-checks:
-			case <-ctx.Done():
-				return
+		for ctx.Err() == nil {
+			listed := c.options.FollowListed()
+			c.followOnly(listed)
+
+			pause := pollEvery
+			if len(listed) == 0 { // a new server is still fetching its root zone
+				pause = pollEvery / 20
 			}
+			timeutil.Sleep(ctx, pause)
 		}
 	})
 }

@@ -13,8 +13,8 @@ import (
 
 // This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
-// readNewLeaves verifies the node's checkpoint, and reads up to leavesAtOnce leaves after the end of last.
-func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion) error {
+// readNewLeaves verifies the node's checkpoint, and reads up to limit leaves after the end of last.
+func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion, limit int64) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
 	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle
@@ -31,7 +31,7 @@ func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trus
 	case a.Size < max(known, last.head.Size):
 		return errBehind
 	}
-	return l.readLeaves(ctx, a.Checkpoint, last.end, min(a.Size, last.end.Size()+leavesAtOnce))
+	return l.readLeaves(ctx, a.Checkpoint, last.end, min(a.Size, last.end.Size()+limit))
 }
 
 // readLeavesAt reads and verifies the leaves from position from to to-1, under a proved checkpoint.

@@ -35,12 +35,12 @@ type Options struct {
 	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a
 	// country is dropped as soon as the log shows a change to anything that it depends on. Otherwise it is used for up
 	// to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether
-	// an answer is current, Refresh applies as usual. Each country takes up to 90 MB of memory. See Resolver.FollowLag
+	// an answer is current, Refresh applies as usual. Each country takes up to 110 MB of memory. See Resolver.FollowLag
 	// and Resolver.Changes.
 	Follow []registry.Country
 
-	// FollowListed replaces Follow by a list that can change, such as the countries of the root zone. It is called every 2 s, and
-	// may be nil.
+	// FollowListed replaces Follow by a list that can change, such as the countries of the root zone. It is called every 2 s, or
+	// more often while the list is empty. It may be nil.
 	FollowListed func() []registry.Country
 
 	// MaxStale is the maximum age of a result during an outage, that is, while requests to its country fail with
@@ -57,8 +57,8 @@ type Options struct {
 	Backoff bool
 
 	// OnFetch is called after each fetch from a country. failure is nil if the answer was proved. For a followed log,
-	// OnFetch is called only for failed polls and for the first successful poll after them. It must not block. It may
-	// be nil.
+	// OnFetch is called only for failed reads of the log and for the first success after them. It must not block. It
+	// may be nil.
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout limits the time that one Resolve spends on one node, across all requests. Default: 10 s. After 2 s the

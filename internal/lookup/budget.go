@@ -33,7 +33,7 @@ func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget 
 	refused := m.limited.WithLabelValues(name)
 	b := &limit.Budget{Total: total, Share: share, Short: RequestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
-		detail := "this node is at its limit for concurrent " + what + ": retry, or use another node"
+		detail := "this server is at its limit for concurrent " + what + ": retry, or use another server"
 		why := cause.Overloaded
 		if kind == registry.Quota { // the client's share is used up, not the total
 			why = cause.RateLimit

@@ -34,7 +34,7 @@ func newLimits(c Config, m *metrics) *Limits {
 		Clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		Scrapes:  limit.NewRates(ScrapesPerSecond, ScrapeBurst),
 		Memory:   newBudget(m, "memory", "responses", c.MemoryBytes, c.MemoryBytes),
-		Streams:  newBudget(m, "streams", "streams of events", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
+		Streams:  newBudget(m, "streams", "streams of events and requests for changes", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
 		Batches:  newBudget(m, "batches", "batches of operations", limit.NoTotal, wire.MaxBatchesPerAddress),
 		Pages:    newBudget(m, "pages", "pages of histories or organisations", limit.NoTotal, wire.MaxPagesPerAddress),
 		Resolves: newBudget(m, "resolves", "batches of identifiers", limit.NoTotal, wire.MaxResolvesPerAddress),

@@ -47,12 +47,15 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 		wait = wire.MaxWait
 		requestlog.ExpectSlow(lookup.ResponseOf(c).ResponseWriter)
 	}
-	ctx, cancel := p.untilClosed(r.Context(), wait)
-	defer cancel()
+	waiting, endWait := p.untilClosed(r.Context(), wait)
+	cursor := *cmp.Or(after, new(resolver.Cursor))
+	p.Resolver.AwaitChanges(waiting, cursor)
+	endWait()
 
-	changes, _ := p.Resolver.Changes(ctx, *cmp.Or(after, new(resolver.Cursor)))
-	limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
+	// ServePage lets only a few requests build their pages at a time.
 	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.Page) error {
+		changes, _ := p.Resolver.Changes(waiting, cursor)          // at once, since the wait has ended
+		limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
 		return out.CheckIn(ctx)
 	})

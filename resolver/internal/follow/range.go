@@ -7,19 +7,26 @@ import (
 
 // Range is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
 type Range struct {
-	leaves []merkle.Leaf
-	end    merkle.Log
+	leaves       []merkle.Leaf
+	fingerprints []Fingerprint // of the log after each leaf
+	end          merkle.Log
 }
 
 // Verify checks that appending leaves to start yields a log with the given size and root. The caller must have verified
 // size and root, but start need not be trusted. The error's kind is Unverifiable.
 func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (Range, error) {
-	end, _ := start.Append(leaves...)
+	end := start
+	fingerprints := make([]Fingerprint, len(leaves))
+	for i, leaf := range leaves {
+		end, _ = end.Append(leaf)
+		fingerprints[i] = fingerprintOf(end, leaf)
+	}
+
 	if end.Size() != size || end.Root() != root {
 		return Range{}, registry.Errorf(registry.Unverifiable,
 			"the node's log entries from %d to %d do not fit the log's signed checkpoint", start.Size(), size)
 	}
-	return Range{leaves, end}, nil
+	return Range{leaves, fingerprints, end}, nil
 }
 
 // End returns the log after the last leaf.

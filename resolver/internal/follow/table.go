@@ -17,7 +17,13 @@ type Table struct {
 	from, to int64
 	barrier  int64
 	changes  map[ShortKey]int64 // the log size just after the subject's last leaf
-	subjects []ShortKey         // of each leaf from position from on
+	leaves   []leafRow          // from position from on
+}
+
+// leafRow is what a Table keeps of a leaf.
+type leafRow struct {
+	subject     ShortKey
+	fingerprint Fingerprint // of the log that ends with this leaf
 }
 
 // NewTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
@@ -52,13 +58,23 @@ func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
 		return nil, false
 	}
 
-	for _, key := range t.subjects[from-t.from : to-t.from] {
-		if t.changes[key] > from { // not the subject of a seal or a barrier
-			keys = append(keys, key)
+	for _, leaf := range t.leaves[from-t.from : to-t.from] {
+		if t.changes[leaf.subject] > from { // not the subject of a seal or a barrier
+			keys = append(keys, leaf.subject)
 		}
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys), true
+}
+
+// Fingerprint returns that of the log at a size. kept is false if the table does not have the last leaf of that log.
+func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	if size <= t.from || size > t.to {
+		return 0, false
+	}
+	return t.leaves[size-1-t.from].fingerprint, true
 }
 
 // Oldest returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
@@ -80,21 +96,21 @@ func (t *Table) insert(r Range) {
 		t.from = r.from()
 		t.to = r.from()
 		clear(t.changes)
-		t.subjects = nil
+		t.leaves = nil
 	}
 	if r.from() < t.from {
-		t.subjects = append(make([]ShortKey, t.from-r.from()), t.subjects...)
+		t.leaves = append(make([]leafRow, t.from-r.from()), t.leaves...)
 		t.from = r.from()
 	}
 	if r.end.Size() > t.to {
-		t.subjects = append(t.subjects, make([]ShortKey, r.end.Size()-t.to)...)
+		t.leaves = append(t.leaves, make([]leafRow, r.end.Size()-t.to)...)
 		t.to = r.end.Size()
 	}
 
 	for i, leaf := range r.leaves {
 		size := r.from() + int64(i) + 1
 		key := Shorten(leaf.Subject())
-		t.subjects[size-1-t.from] = key
+		t.leaves[size-1-t.from] = leafRow{key, r.fingerprints[i]}
 		if changesOnlyItsSubject(leaf.Type()) {
 			t.changes[key] = max(t.changes[key], size)
 		} else if leaf.Type() != merkle.TypeSeal {
@@ -128,7 +144,7 @@ func (t *Table) forgetBefore(position int64) {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.subjects = slices.Clone(t.subjects[position-t.from:])
+	t.leaves = slices.Clone(t.leaves[position-t.from:])
 	t.from = position
 	t.changes = kept
 }
