@@ -13,7 +13,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/scripts/e2e"
 )
 
 const tea = `{"id":"1","orderDate":"2026-03-14","seller":"S","name":"Oolong","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
