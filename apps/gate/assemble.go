@@ -145,6 +145,8 @@ func (g *Gate) features() (all []vault.Feature) {
 	}
 	if g.config.Upstream == nil {
 		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
+	} else {
+		all = append(all, vault.FeatureByName)
 	}
 	return all
 }

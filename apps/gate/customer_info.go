@@ -15,8 +15,7 @@ type (
 	Invitation = accounts.Invitation
 )
 
-// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
-// upstream, the gate does not know the sizes of files.
+// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault.
 type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // stands for the passport in the log
@@ -27,6 +26,9 @@ type Customer struct {
 
 	// Unchecked is true if Each could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
+
+	// Uncounted is true at a gate with an upstream. Files, Bytes, DeletedBytes and each month's Peak are then unknown.
+	Uncounted bool `json:"uncounted,omitzero"`
 
 	Places       int64 `json:"places"`
 	Grants       int64 `json:"grants"` // live or paused

@@ -99,7 +99,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
 			Since: rows.TimeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
-			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
+			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes, Uncounted: cs.upstream.Vault != nil}
 
 		switch {
 		case a.Erasing:

@@ -65,13 +65,16 @@ func (h *handlers) metadata(c *call) error {
 	})
 }
 
-// place answers PUT and DELETE of dcann/places/{id}.
+// place answers PUT, POST and DELETE of dcann/places/{id}.
 func (h *handlers) place(c *call, id string) error {
 	if err := places.CheckID(id); err != nil {
 		return err
 	}
 	if c.r.Method == http.MethodDelete {
 		return h.deletePlace(c, id)
+	}
+	if c.r.Method == http.MethodPost {
+		return h.removeCopied(c, id)
 	}
 
 	if _, err := h.tokens.Open(c.r.Context(), c.caller().Authorization); err != nil { // reject a bad token before reading the body
@@ -166,10 +169,39 @@ func (h *handlers) deletePlace(c *call, id string) error {
 			"expected the path of the strand's folder to delete")
 	}
 
-	if err := h.places.Delete(c.r.Context(), who.ID, id, path); err != nil {
+	copied := vault.Copied(c.r.URL.Query().Get("copied"))
+	if copied != "" && copied != vault.CopiedAll && copied != vault.CopiedSome {
+		return grant.Errorf(vault.Invalid, "the query parameter 'copied' is invalid: expected all or some")
+	}
+
+	if err := h.places.Delete(c.r.Context(), who.ID, id, path, copied); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)
+}
+
+// removeCopied answers a POST that names files which a move has copied.
+func (h *handlers) removeCopied(c *call, id string) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	const maxBody = vault.MaxCopied * 8 << 10 // a name has 1,024 bytes, and JSON may escape each with six
+	body, err := c.body(wire.TypeJSON, maxBody)
+	if err != nil {
+		return err
+	}
+	var request vault.CopiedFiles
+	if err := jws.DecodeJSON(body, &request); err != nil {
+		return err
+	}
+
+	deleted, err := h.moves.RemoveCopied(c.r.Context(), who.ID, id, request)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, vault.CopiedFiles{Path: request.Path, Names: deleted})
 }
 
 // listHolder answers GET dcann/holder.

@@ -140,7 +140,8 @@ func (rt *router) route(c *call) error {
 	}
 
 	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
-		return c.dispatch("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
+		return c.dispatch("places", func(c *call) error { return rt.handlers.place(c, id) },
+			http.MethodPut, http.MethodPost, http.MethodDelete)
 	}
 	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
 		return c.dispatch("deleted", func(c *call) error {

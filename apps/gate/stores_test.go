@@ -70,6 +70,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 
 	for _, step := range []func(*scene){
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
+		checkMoveAndErasure,
 	} {
 		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
 		step(s)
@@ -77,6 +78,26 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 
 	s.Refresh()
 	return s
+}
+
+// checkMoveAndErasure ends another customer's move, which must delete only the named files, and then erases that customer.
+func checkMoveAndErasure(s *scene) {
+	ctx := s.Context()
+	bob := s.Passport()
+	holder := bob.At(s.vault)
+	path := must(holder.Place(ctx, "moving", "")).Path
+	names := []string{"not copied", "a.txt", "2026/März 5%20.txt"}
+	for _, name := range names {
+		s.noError(holder.Put(ctx, path, name, textUpload("x")))
+	}
+
+	s.wantReason(vault.Precondition, holder.DeleteMoved(ctx, "moving", path, names[1:], vault.CopiedAll))
+	s.equal("files that were not named", len(must(holder.Files(ctx, path))), 1)
+	s.noError(holder.DeleteMoved(ctx, "moving", path, names[:1], vault.CopiedAll))
+
+	s.Refresh()
+	must(s.vault.Gate.Customers().Erase(ctx, bob.ID))
+	s.equal("the erased folder exists", must(s.vault.Config.Upstream.HasFolder(ctx, path)), false)
 }
 
 // checkGrantLifecycle takes a grant through its life, with each kind of request that reaches the contents.

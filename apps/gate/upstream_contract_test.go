@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
@@ -47,6 +50,15 @@ const (
 	anyFolder       = "200 for any folder"
 	unencodedIDs    = "unencoded IDs"
 	wrongSizes      = "wrong sizes"
+	forbidsPropfind = "403 for PROPFIND"
+
+	// These are quirks of a server that keeps the contract.
+	refusesPercent = "refuses % in a name"
+	storesNFD      = "stores names in NFD"
+	lowersCase     = "stores names in lower case"
+	bareColons     = "IDs with a bare colon"
+	bareETags      = "ETags without quotes"
+	hidesDotFiles  = "hides dot files"
 )
 
 // mistakes has the parts of the failure that "dcann gate check" reports for each mistake.
@@ -61,8 +73,9 @@ var mistakes = map[string][]string{
 	deletesByPrefix: {"HEAD /dcann-scratch-", "/sub.txt: expected 200"},
 	plainJSON:       {"GET /dcann-scratch-", `must be application/ld+json, and is "application/json"`},
 	anyFolder:       {"HEAD /dcann-scratch-", "/absent/: expected 404 for a folder that does not exist, but got 200"},
-	unencodedIDs:    {"GET /dcann-scratch-", `"5% é.txt" is not a percent-encoded URL`},
+	unencodedIDs:    {"GET /dcann-scratch-", `"5% more.txt" is not a percent-encoded URL`},
 	wrongSizes:      {"GET /dcann-scratch-", "with the size 7"},
+	forbidsPropfind: {"PROPFIND /dcann-scratch-", "/absent/: expected 405", "403"},
 }
 
 func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -75,6 +88,12 @@ func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer c.mu.Unlock()
 	path := r.URL.Path
 	c.log = append(c.log, r.Method+" "+path)
+	switch c.mistake {
+	case storesNFD:
+		path = norm.NFD.String(path)
+	case lowersCase:
+		path = strings.ToLower(path)
+	}
 
 	refusal := 0
 	if c.refuses != nil {
@@ -83,6 +102,10 @@ func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	content, exists := c.files[path]
 	switch {
+	case c.mistake == forbidsPropfind && r.Method == "PROPFIND":
+		w.WriteHeader(http.StatusForbidden)
+	case c.mistake == refusesPercent && r.Method == "PUT" && strings.Contains(path, "%"):
+		w.WriteHeader(http.StatusBadRequest)
 	case !slices.Contains([]string{"GET", "HEAD", "PUT", "DELETE"}, r.Method):
 		w.WriteHeader(http.StatusMethodNotAllowed)
 	case refusal != 0:
@@ -94,6 +117,9 @@ func (c *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !exists:
 		w.WriteHeader(http.StatusNotFound)
 	case r.Method != "DELETE":
+		if c.mistake == bareETags {
+			w.Header().Set("Etag", fmt.Sprintf("%x", sha256.Sum256([]byte(content))))
+		}
 		w.Header().Set("Content-Length", fmt.Sprint(len(content)))
 		fmt.Fprint(w, content)
 	case c.mistake != keepsFiles:
@@ -138,10 +164,15 @@ func (c *contractServer) list(w http.ResponseWriter, children map[string]int) {
 		if len(contains) == limit || c.mistake == omitsSubfolders && strings.HasSuffix(name, "/") {
 			continue
 		}
+		if c.mistake == hidesDotFiles && name[0] == '.' {
+			continue
+		}
 		item := map[string]any{"id": (&url.URL{Path: name}).String(), "size": children[name]}
 		switch c.mistake {
 		case unencodedIDs:
 			item["id"] = name
+		case bareColons:
+			item["id"] = strings.TrimPrefix(item["id"].(string), "./")
 		case wrongSizes:
 			item["size"] = 4096
 		}
@@ -249,13 +280,20 @@ func (s *scene) moveAway() (copied int, _ error) {
 	if err != nil {
 		return 0, err
 	}
-	return len(files), holder.DeletePlace(s.Context(), "purchases", s.path)
+	var names []string
+	for _, file := range files {
+		names = append(names, file.Name)
+	}
+	return len(files), holder.DeleteMoved(s.Context(), "purchases", s.path, names, vault.CopiedAll)
 }
 
 // Nobody has run "dcann gate check". The gate's own test must stop the move, and the erase must name what may remain.
 func TestWrongUpstreamLosesNothing(t *testing.T) {
 	t.Parallel()
 	for mistake := range mistakes {
+		if mistake == unencodedIDs { // the gate's own test uses plain names
+			continue
+		}
 		for _, recursive := range []bool{true, false} {
 			t.Run(fmt.Sprint(mistake, ", recursive ", recursive), func(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
@@ -313,14 +351,15 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
 
-func TestCorrectUpstreamIsTestedOnceAndGetsOneDelete(t *testing.T) {
+func TestCorrectUpstreamIsTestedOnceAndGetsOneDeleteForEachFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
 		s.equal("files after the move", server.count("/"), 0)
 
-		outsideTest := slices.DeleteFunc(slices.Clone(server.log), func(r string) bool { return !strings.HasPrefix(r, "DELETE /s/") })
-		s.equal("deletions", fmt.Sprint(outsideTest), "[DELETE /"+s.path+"/]")
+		deletions := slices.DeleteFunc(slices.Clone(server.log), func(r string) bool { return !strings.HasPrefix(r, "DELETE /s/") })
+		s.equal("deletions", len(deletions), aliceFiles(""))
+		s.equal("a folder was deleted", slices.ContainsFunc(deletions, func(r string) bool { return strings.HasSuffix(r, "/") }), false)
 
 		s.noError(errOf(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID)))
 		s.equal("tests", strings.Count(strings.Join(server.log, "\n"), "/many/1000"), 1)
@@ -468,8 +507,11 @@ func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
 		s.errorIs(err, gate.ErrFilesMayRemain)
 		s.contains(err.Error(), s.path+"/, because the upstream lists no folders")
 
-		// Nobody may be told to delete a folder that has a new owner.
-		must(s.vault.Gate.AddPlace(t.Context(), s.Passport().ID, "purchases", s.path))
+		// The folder gets no new owner until the provider has deleted its files.
+		bob := s.Passport().ID
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddPlace(t.Context(), bob, "purchases", s.path)))
+		must(customers.ConfirmDeleted(t.Context(), s.alice.ID))
+		must(s.vault.Gate.AddPlace(t.Context(), bob, "purchases", s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 	})
 }

@@ -25,7 +25,7 @@ func TestUpstreamContract(t *testing.T) {
 		{name: "Apache", start: storagetest.Apache, habits: []string{"labels .gz", "deletes a folder"}},
 		{name: "sabre", start: storagetest.Sabre},
 		{name: "rclone", start: storagetest.Rclone, habits: []string{`"CASE"`}},
-		{name: "Solid", start: storagetest.Solid, habits: []string{"has no MOVE", `"a:b"`}},
+		{name: "Solid", start: storagetest.Solid, habits: []string{`"a:b"`}},
 	} {
 		t.Run(server.name, func(t *testing.T) {
 			t.Parallel()

@@ -300,9 +300,6 @@ func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	if err != nil {
 		return err
 	}
-	if err := gr.gates.requireFeatures(ctx, g.Provider, g.grant.Permission); err != nil {
-		return err
-	}
 	r, err := s.Deposit(ctx, g.grant)
 	if err != nil {
 		return err

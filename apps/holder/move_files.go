@@ -32,13 +32,15 @@ type copier struct {
 	late       bool // an earlier command made the swap, so the holder may have deleted a missing copy
 
 	copied map[string]version // by source file name; includes earlier attempts
+	missed []string           // source files that were listed but not found; this attempt only
 	sent   map[string]string  // digests by target file name; this attempt only
 	spared map[string]bool    // stale copies that were kept and already reported
 
 	// The results of the last pass.
+	listed   []vault.Item               // the source's files
 	have     map[string]*vault.Item     // the target's files
 	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
-	damaged  []string                   // the source's files that could not be copied
+	damaged  []string                   // the source's files and folders that could not be copied
 	withheld []string                   // source files whose copies have disappeared, and were not copied again
 	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
 }
@@ -67,16 +69,20 @@ func (c *copier) errNotKept() error {
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.have = nil
 	c.trash = nil
-	c.damaged = nil
 	c.withheld = nil
 
-	files, err := c.source.files(ctx)
+	files, incomplete, err := c.source.list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if c.lossy, err = c.source.mayLack(ctx, files); err != nil {
+	lossy, err := c.source.mayLack(ctx, files)
+	if err != nil {
 		return nil, err
 	}
+	c.listed = files
+	c.damaged = incomplete
+	c.lossy = lossy || incomplete != nil
+
 	if err := c.listTarget(ctx); err != nil {
 		return nil, err
 	}
@@ -114,13 +120,14 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	}
 	for _, f := range files {
 		switch did, err := bring(ctx, f); {
-		case c.source.lost(ctx, err, f, files):
+		case errors.Is(err, errVanished) && !slices.Contains(c.missed, f.Name): // the next listing shows whether it was deleted
+			c.missed = append(c.missed, f.Name)
+			changed = true
+		case errors.Is(err, errVanished), c.source.lost(ctx, err, f, files):
 			c.damaged = append(c.damaged, f.Name)
 			if c.have[f.Name] == nil && c.copied[f.Name] == (version{}) {
 				c.copied[f.Name] = version{neverCopied}
 			}
-		case errors.Is(err, errVanished):
-			changed = true
 		case err != nil:
 			return false, fmt.Errorf("copy %s/%s: %w", c.source.strand, f.Name, err)
 		default:
@@ -128,6 +135,25 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 		}
 	}
 	return changed, nil
+}
+
+// safeToDelete splits the source's files after the last pass into those that the target has got, and the names of the rest.
+// A withheld file belongs to the rest unless this device has copied it, since an earlier listing may have omitted it.
+func (c *copier) safeToDelete() (files []vault.Item, left []string) {
+	left = slices.Clone(c.damaged)
+	for _, name := range c.withheld {
+		if c.copied[name] == (version{}) {
+			left = append(left, name)
+		}
+	}
+
+	slices.Sort(left)
+	for _, f := range c.listed {
+		if _, isLeft := slices.BinarySearch(left, f.Name); !isLeft {
+			files = append(files, f)
+		}
+	}
+	return files, left
 }
 
 // before copies one file to the target, if needed. It is used before the swap.
@@ -204,6 +230,10 @@ func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (
 	if !noted && !c.unchanged {
 		return false, nil
 	}
+	// The move itself has deleted the copy if an upstream has omitted the file from a listing.
+	if keepsNoDeleted(c.source.Session) && (!noted || c.have[f.Name] == nil) {
+		return false, nil
+	}
 	if c.trash == nil {
 		var err error
 		if c.trash, err = c.target.deletedFiles(ctx); err != nil {
@@ -224,7 +254,7 @@ func (c *copier) differences(ctx context.Context) (names []string, _ error) {
 
 	for _, f := range files {
 		want, there, err := c.digests(ctx, f)
-		if err != nil && !errors.Is(err, vault.Damaged) {
+		if err != nil && !errors.Is(err, vault.Damaged) && !errors.Is(err, errVanished) {
 			return nil, err
 		}
 		if err != nil || there != want {

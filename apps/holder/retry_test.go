@@ -42,7 +42,6 @@ func TestRepeatedWriteKeepsUnknownOutcome(t *testing.T) {
 		first, want cause.Cause
 	}{
 		{http.MethodDelete, cause.OutcomeUnknown, cause.OutcomeUnknown},
-		{http.MethodDelete, "", cause.OutcomeUnknown}, // as from a gate of 0.20.0
 		{http.MethodDelete, cause.Stopping, ""},
 		{http.MethodGet, "", ""},
 	} {

@@ -8,33 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/registry/vault"
 )
-
-// requireFeatures fails if a permission has shapes or the action subscribe, and the provider's gate lacks that feature.
-func (gs *gates) requireFeatures(ctx context.Context, provider registry.ID, p grant.Permission) error {
-	if len(p.Shapes) == 0 && !p.Allows(grant.Subscribe) {
-		return nil
-	}
-
-	s, err := gs.session(ctx, provider)
-	var lacks string
-	switch {
-	case err != nil:
-		return err
-	case len(p.Shapes) > 0 && !s.Gate.Has(vault.FeatureShapes):
-		lacks = "limit a grant to certain records and months"
-	case p.Allows(grant.Subscribe) && !s.Gate.Has(vault.FeatureSubscribe):
-		lacks = "tell a company of changes"
-	default:
-		return nil
-	}
-	return registry.Errorf(registry.Conflict, "%s cannot %s: ask that provider to upgrade its vault, or use another",
-		gs.parties.nameOf(ctx, provider), lacks)
-}
 
 // nouns maps each shape to the singular and plural noun for its records.
 var nouns = map[string][2]string{

@@ -62,7 +62,7 @@ type Metadata struct {
 	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that it takes
 }
 
-// Feature is something that not every gate can do.
+// Feature is something that a gate can do. Every gate has FeatureMoves, FeatureShapes and FeatureSubscribe.
 type Feature string
 
 // The features of a gate.
@@ -74,6 +74,7 @@ const (
 	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
 	FeatureShapes  Feature = "shapes"  // it takes and enforces grants with shapes and since
 	FeatureMark    Feature = "mark"    // each of its answers has HeaderGate
+	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet names: see Session.DeleteMoved
 
 	FeatureNews      Feature = "news"      // it answers PathNews
 	FeatureRewind    Feature = "rewind"    // on request, its news feed goes back only to the span that a restore has lost
@@ -106,7 +107,7 @@ type PlaceRequest struct {
 	Invitation string `json:"invitation,omitzero"`
 	Disclosure string `json:"disclosure,omitzero"`
 
-	// The other members are the steps of a move, and need FeatureMoves.
+	// The other members are the steps of a move.
 	From    End    `json:"from,omitzero"`    // the place is to get the files of this one
 	Room    Room   `json:"room,omitzero"`    // with From
 	Path    string `json:"path,omitzero"`    // of the place, with To, Cancel and Arrived
@@ -115,6 +116,25 @@ type PlaceRequest struct {
 	Cancel  bool   `json:"cancel,omitzero"`  // the place forgets To, and takes writes again
 	Arrived bool   `json:"arrived,omitzero"` // the move from the place's From is finished
 }
+
+// CopiedFiles is the body of a POST to a place, which names files that a move has copied. The answer names those that the gate has
+// deleted.
+type CopiedFiles struct {
+	Path  string   `json:"path"` // of the place
+	Names []string `json:"names"`
+}
+
+// MaxCopied is the most names in CopiedFiles. A slow upstream must delete them within one request of the wallet.
+const MaxCopied = 20
+
+// Copied is the query parameter "copied" of the DELETE of a place that ends a move.
+type Copied string
+
+// How much a move has copied.
+const (
+	CopiedAll  Copied = "all"  // a gate with FeatureByName refuses with Precondition if the place still lists a file
+	CopiedSome Copied = "some" // the holder has agreed to leave the other files behind
+)
 
 // End is the place at the other end of a move.
 type End struct {
@@ -143,7 +163,7 @@ type Place struct {
 	State      string `json:"state"`
 	Disclosure string `json:"disclosure,omitzero"` // in Holder: the one in the record, or else the newest
 
-	// The state of a move, with FeatureMoves. From stays after the move, so that each device finds the old vault.
+	// The state of a move. From stays after the move, so that each device finds the old vault.
 	From    End  `json:"from,omitzero"`
 	Arrived bool `json:"arrived,omitzero"` // the move from there is finished
 	To      End  `json:"to,omitzero"`
@@ -205,7 +225,8 @@ type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts what a vault behind the gate has under names that the gate cannot pass on.
+	// Omitted counts what a vault behind the gate has under names that the gate cannot pass on. It is 1 for a folder
+	// that such a vault lists in its parent, but does not serve.
 	Omitted int `json:"omitted,omitzero"`
 }
 

@@ -216,6 +216,15 @@ func (s *Session) Files(ctx context.Context, path string) ([]Item, error) {
 
 // Walk is Files, and also counts what the listings omit. Unless that is 0, a copy of the files is not whole.
 func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted int, _ error) {
+	files, byFolder, err := s.WalkByFolder(ctx, path)
+	for _, n := range byFolder {
+		omitted += n
+	}
+	return files, omitted, err
+}
+
+// WalkByFolder is Walk with a count for each folder whose listing omits something, such as "2026/", or "" for the place itself.
+func (s *Session) WalkByFolder(ctx context.Context, path string) (files []Item, omitted map[string]int, _ error) {
 	return s.walk(ctx, path, "")
 }
 
@@ -225,7 +234,8 @@ func (s *Session) FilesWithPrefix(ctx context.Context, path, prefix string) ([]I
 	return files, err
 }
 
-func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, omitted int, _ error) {
+func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, omitted map[string]int, _ error) {
+	omitted = map[string]int{}
 	slash := strings.LastIndex(prefix, "/") + 1
 	folders := []string{prefix[:slash]}
 	begin := prefix[slash:] // applies only to the first folder
@@ -234,11 +244,13 @@ func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, 
 		folders = folders[1:]
 		l, err := s.list(ctx, path, folder, begin)
 		if err != nil {
-			return nil, 0, err
+			return nil, nil, err
 		}
 		begin = ""
 
-		omitted += l.Omitted
+		if l.Omitted > 0 {
+			omitted[folder] = l.Omitted
+		}
 		for _, item := range l.Items {
 			item.Name = folder + item.Name
 			if strings.HasSuffix(item.Name, "/") {

@@ -168,7 +168,11 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 // DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated, and a repetition
 // succeeds after FilesRemain.
 func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
-	route := PathPlaces + url.PathEscape(id) + "?path=" + url.QueryEscape(path)
+	return s.deletePlace(ctx, id, path, "")
+}
+
+func (s *Session) deletePlace(ctx context.Context, id, path, query string) error {
+	route := PathPlaces + url.PathEscape(id) + "?path=" + url.QueryEscape(path) + query
 	isGone := func() (bool, error) {
 		places, err := s.Places(ctx)
 		return !slices.ContainsFunc(places, func(p Place) bool { return p.ID == id && p.Path == path }), err

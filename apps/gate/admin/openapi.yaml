@@ -141,8 +141,8 @@ paths:
         Creates a place, links it to its strand, or performs one step of a move between vaults. The gate chooses the place's
         path. You can safely repeat the request.
 
-        A request can have at most one of `disclosure`, `from`, `to`, `cancel` and `arrived`. The last four require the
-        `moves` feature. See "Moving a strand" in `FORMAT.md`.
+        A request can have at most one of `disclosure`, `from`, `to`, `cancel` and `arrived`. See "Moving a strand" in
+        `FORMAT.md`.
       security: [{token: [holder]}]
       requestBody:
         required: true
@@ -176,6 +176,21 @@ paths:
               examples:
                 newPlace: {$ref: "#/components/examples/NewPlace"}
         default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: deleteCopied
+      summary: Delete files that a move has copied
+      description: >-
+        A gate with the `by-name` feature deletes exactly these files from its upstream, even if the place is frozen. Any other
+        gate deletes none, because it keeps the files with the deleted place. You can safely repeat the request.
+      security: [{token: [holder]}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/CopiedFiles"}}}
+      responses:
+        "200":
+          description: The files that the gate has deleted.
+          content: {application/json: {schema: {$ref: "#/components/schemas/CopiedFiles"}}}
+        default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: deletePlace
       summary: Delete a place
@@ -187,6 +202,12 @@ paths:
       security: [{token: [holder]}]
       parameters:
         - {name: path, in: query, required: true, description: The place's path., schema: {type: string}}
+        - name: copied
+          in: query
+          description: >-
+            Send it at the end of a move. A gate with the `by-name` feature then deletes no file. With `all`, it responds with
+            `precondition` if the place still lists one.
+          schema: {type: string, enum: [all, some]}
       responses:
         "204": {description: The place was deleted.}
         default: {$ref: "#/components/responses/Problem"}
@@ -644,6 +665,13 @@ components:
           description: >-
             Whether the place has been in use, because it was once ready, the provider has mapped it, or another move has
             filled it.
+    CopiedFiles:
+      type: object
+      description: Files of a place that a move has copied.
+      required: [path, names]
+      properties:
+        path: {type: string, description: The place's path.}
+        names: {type: array, maxItems: 20, items: {type: string}, description: "The files' exact names, such as `2026/march.json`."}
     End:
       type: object
       description: The place at the other end of a move.
@@ -753,7 +781,9 @@ components:
         next: {type: string, description: Pass this as `after` to get the next page. Absent on the last page.}
         omitted:
           type: integer
-          description: The number of files in upstream storage that were omitted because their names are not supported.
+          description: >-
+            The number of files in upstream storage that were omitted because their names are not supported. It is 1 if that
+            storage lists this folder, but does not serve it.
     DeletedList:
       type: object
       required: [items]

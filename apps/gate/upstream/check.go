@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/dcann/dcann/registry/grant"
@@ -34,7 +35,9 @@ func (v *Vault) Check(ctx context.Context) []Finding {
 		{"preconditions", t.checkPreconditions},
 		{"ETags", t.checkETags},
 		{"folders as files", t.checkDelete},
+		{"encoded names", t.checkEncoding},
 		{"names", t.checkNames},
+		{"case", t.checkCase},
 	}
 	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPaging), quirks...))...)
 }
@@ -93,7 +96,8 @@ func (f folder) checkLarge(ctx context.Context) (string, error) {
 
 func (f folder) checkMove(ctx context.Context) (string, error) {
 	moves, err := f.canMove(ctx)
-	return habitIf(!moves, "it has no MOVE; an upload waits at the gate until it is whole, and is then written in place"), err
+	return habitIf(f.dav && !moves,
+		"it speaks WebDAV but has no MOVE; an upload waits at the gate until it is whole, and is then written in place"), err
 }
 
 func (f folder) checkPreconditions(ctx context.Context) (string, error) {
@@ -118,7 +122,7 @@ func (f folder) checkETags(ctx context.Context) (string, error) {
 		}
 		last = file
 	}
-	return "", nil
+	return habitIf(!strings.HasSuffix(last.ETag, `"`), "its ETags lack quotes, so an interrupted download starts again"), nil
 }
 
 func (f folder) checkDelete(ctx context.Context) (string, error) {
@@ -137,9 +141,29 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 	return habitIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
 }
 
+// checkEncoding fails a server that stores a name, and then cannot list its folder. A server may refuse the name.
+func (t *trial) checkEncoding(ctx context.Context) (string, error) {
+	if t.unlisted {
+		return notTested, nil
+	}
+	if err := t.makeFolder(ctx, t.dir+"encoded/"); err != nil {
+		return "", err
+	}
+	status, err := t.status(ctx, putRequest(t.dir+"encoded/"+encodedFile, "", strings.NewReader("x"), 1))
+	if err != nil || !succeeded(status) {
+		return "", err
+	}
+
+	_, err = t.list(ctx, t.dir+"encoded/")
+	want := fmt.Sprintf("a listing with the percent-encoded ID %q for the file %q", url.PathEscape(encodedFile), encodedFile)
+	return "", t.listingFailure("encoded/", want, err)
+}
+
+const encodedFile = "5% more.txt"
+
 func (f folder) checkNames(ctx context.Context) (string, error) {
 	var refused []string
-	for _, name := range []string{"case", "CASE", "caf\u00e9", "cafe\u0301", ".dot", "a:b", "a?b", "a&#+;b", "dot."} {
+	for _, name := range []string{encodedFile, "caf\u00e9", "cafe\u0301", ".dot", "a:b", "a?b", "a&#+;b", "dot."} {
 		_, err := f.store(ctx, name, "x")
 		if _, ok := errors.AsType[*grant.Error](err); ok {
 			refused = append(refused, fmt.Sprintf("%+q", name))
@@ -147,6 +171,20 @@ func (f folder) checkNames(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	return habitIf(len(refused) > 0, "it hides, changes or merges names such as "+strings.Join(refused, ", ")+
+	return habitIf(len(refused) > 0, "it rejects, hides, changes or merges names such as "+strings.Join(refused, ", ")+
 		"; the gate refuses them"), nil
+}
+
+func (f folder) checkCase(ctx context.Context) (string, error) {
+	if _, err := f.store(ctx, "Case", "x"); err != nil {
+		return "", err
+	}
+
+	listed, err := f.listedName(ctx, f.dir, "Case")
+	if err != nil || listed != "Case" {
+		return fmt.Sprintf(`it stores "Case" as %q, so a folder with such names cannot move here`, listed), err
+	}
+	kind, err := f.kindOf(ctx, f.dir+"CASE")
+	return habitIf(kind == kindFile, `it takes "CASE" for "Case", so the gate refuses a name that differs from an existing one `+
+		"only in case"), err
 }

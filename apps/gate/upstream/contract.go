@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -25,9 +24,10 @@ var (
 	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
+// The names are portable, since a server may refuse or change any other. Check tries those.
 const (
 	keptFile    = "sub.txt" // stays until the end. Its name begins like the subfolder's
-	encodedFile = "5% é.txt"
+	plainFile   = "plain.txt"
 	deepFile    = "sub/deep/empty"
 	testContent = "content"
 )
@@ -102,7 +102,7 @@ func (t *trial) checkFiles(ctx context.Context) (string, error) {
 	if err := t.makeFolder(ctx, parent(t.dir+deepFile)); err != nil {
 		return "", err
 	}
-	for _, file := range [][2]string{{deepFile, ""}, {encodedFile, "to be overwritten"}, {encodedFile, testContent}} {
+	for _, file := range [][2]string{{deepFile, ""}, {plainFile, "to be overwritten"}, {plainFile, testContent}} {
 		if err := t.put(ctx, file[0], file[1]); err != nil {
 			return "", err
 		}
@@ -111,11 +111,11 @@ func (t *trial) checkFiles(ctx context.Context) (string, error) {
 		}
 	}
 
-	file, err := t.stat(ctx, t.dir+encodedFile)
+	file, err := t.stat(ctx, t.dir+plainFile)
 	if err == nil && file.Size != int64(len(testContent)) {
 		err = fmt.Errorf("got %d", file.Size)
 	}
-	return "", t.failure(http.MethodHead, encodedFile, fmt.Sprintf("200 with the Content-Length %d", len(testContent)), err)
+	return "", t.failure(http.MethodHead, plainFile, fmt.Sprintf("200 with the Content-Length %d", len(testContent)), err)
 }
 
 // expectContent reads a file, and returns the header of the response.
@@ -145,6 +145,10 @@ func (t *trial) checkAbsence(ctx context.Context) (string, error) {
 		return "", err
 	}
 
+	if _, err := t.list(ctx, t.dir+"absent/"); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return "", t.failure("PROPFIND", "absent/", "405, and then 404 on GET, for a folder that does not exist", err)
+	}
+
 	notAFile := func(status int) bool { return isAbsent(status) || status/100 == 3 }
 	return "", t.expect(ctx, http.MethodHead, "sub", notAFile, "404 for a folder's name without its final slash")
 }
@@ -170,10 +174,7 @@ func (t *trial) checkListing(ctx context.Context) (string, error) {
 			errors.New("the folder is empty or absent. A server without folders must answer 404 to HEAD of its root too"))
 	case !slices.Contains(names, "sub/"):
 		return "", t.listingFailure("", `a listing with the subfolder "sub/"`, got)
-	case !slices.Contains(names, encodedFile):
-		return "", t.listingFailure("", fmt.Sprintf("a listing with the percent-encoded ID %q for the file %q",
-			url.PathEscape(encodedFile), encodedFile), got)
-	case !slices.Equal(names, []string{encodedFile, keptFile, "sub/"}):
+	case !slices.Equal(names, []string{plainFile, keptFile, "sub/"}):
 		return "", t.listingFailure("", "a listing of exactly two files and one subfolder", got)
 	}
 
@@ -185,7 +186,7 @@ func (t *trial) checkListing(ctx context.Context) (string, error) {
 
 	size := items[0].Size
 	if size != 0 && size != int64(len(testContent)) {
-		want := fmt.Sprintf("a listing with the size %d for the file %q", len(testContent), encodedFile)
+		want := fmt.Sprintf("a listing with the size %d for the file %q", len(testContent), plainFile)
 		return "", t.listingFailure("", want, fmt.Errorf("got %d", size))
 	}
 	return habitIf(size == 0 || items[0].Modified.IsZero(), "its listings lack the size or the time of files, so the gate's do too"), nil
@@ -199,10 +200,10 @@ func (t *trial) listingFailure(name, want string, got error) error {
 }
 
 func (t *trial) checkFileDeletion(ctx context.Context) (string, error) {
-	if err := t.expect(ctx, http.MethodDelete, encodedFile, succeeded, "204"); err != nil {
+	if err := t.expect(ctx, http.MethodDelete, plainFile, succeeded, "204"); err != nil {
 		return "", err
 	}
-	return "", t.expect(ctx, http.MethodHead, encodedFile, isAbsent, "404 after a DELETE of this file")
+	return "", t.expect(ctx, http.MethodHead, plainFile, isAbsent, "404 after a DELETE of this file")
 }
 
 func (t *trial) checkFolderDeletion(ctx context.Context) (string, error) {

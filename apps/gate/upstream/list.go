@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,12 @@ var errListing = errors.New("cannot read the upstream server's folder listing")
 // errListingType says that a folder has a media type that is neither a listing's nor a web page's.
 var errListingType = errors.New("the Content-Type of a listing must be application/ld+json")
 
+// errNoFolder says that the upstream is up, and answers 404 for a folder.
+var errNoFolder = errors.New("the upstream has no such folder")
+
+// ErrLostFolder says that the upstream answers 404 for a folder that its parent lists.
+var ErrLostFolder = errors.New("the upstream lists a folder, but answers 404 for it")
+
 // entry is an item as the upstream lists it: its Name is a URL, which may be relative.
 type entry struct {
 	Item
@@ -51,12 +58,30 @@ func usable(items []Item) []Item {
 
 // ListAll is like List, but includes the names that CheckPath rejects.
 func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
-	dir = strings.TrimSuffix(dir, "/") + "/"
+	return v.ListBelow(ctx, strings.TrimSuffix(dir, "/")+"/", "")
+}
+
+// ListBelow is ListAll for the subfolder name of dir, or for dir if name is empty. Both end in a slash. A subfolder that does
+// not exist is empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
+func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error) {
+	dir += name
 	if err := CheckPath(dir); err != nil {
 		return nil, err
 	}
 
-	items, err := v.list(ctx, dir)
+	items, err := v.listExisting(ctx, dir)
+	if err == errNoFolder && name == "" {
+		return nil, nil
+	}
+	if err == errNoFolder {
+		above := parent(dir)
+		siblings, err := v.list(ctx, above)
+		if slices.ContainsFunc(siblings, func(i Item) bool { return above+i.Name == dir }) {
+			return nil, ErrLostFolder
+		}
+		return nil, err
+	}
+
 	return slices.DeleteFunc(items, func(i Item) bool {
 		scratch := scratchNames.MatchString(i.Name)
 		if scratch && !i.Modified.IsZero() && time.Since(i.Modified) > scratchMaxAge {
@@ -66,8 +91,38 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	}), err
 }
 
+// HasFiles reports whether a folder or one of its subfolders lists a file. A subfolder that cannot be listed counts as a file.
+func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {
+	for i, folders := 0, []string{""}; i < len(folders); i++ {
+		items, err := v.ListBelow(ctx, dir, folders[i])
+		if errors.Is(err, ErrLostFolder) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+
+		for _, item := range items {
+			if !isFolder(item.Name) || CheckPath(dir+folders[i]+item.Name) != nil {
+				return true, nil
+			}
+			folders = append(folders, folders[i]+item.Name)
+		}
+	}
+	return false, nil
+}
+
 // list is like ListAll, but includes the gate's scratch files.
 func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
+	items, err := v.listExisting(ctx, dir)
+	if err == errNoFolder {
+		return nil, nil
+	}
+	return items, err
+}
+
+// listExisting is like list, but returns errNoFolder for a folder that does not exist.
+func (v *Vault) listExisting(ctx context.Context, dir string) ([]Item, error) {
 	resp, err := v.send(ctx, request{
 		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},
 		body: strings.NewReader(propfind), length: int64(len(propfind)),
@@ -102,9 +157,9 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 		// answers 404 to a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
-		// If the root exists, err is nil and the absent folder counts as empty. A server without folders cannot list at all.
+		// The 404 counts only if the root exists. A server without folders cannot list at all.
 		if err := v.checkRoot(ctx); err != errNoFolders {
-			return nil, err
+			return nil, cmp.Or(err, errNoFolder)
 		}
 	case !succeeded(resp.StatusCode):
 		return nil, unexpected("a request for a listing", resp.StatusCode)
@@ -134,8 +189,12 @@ func (v *Vault) readListing(resp *http.Response, dir string, parse func(io.Reade
 func children(folder *url.URL, entries []entry) ([]Item, error) {
 	var items []Item
 	for _, e := range entries {
-		u, err := folder.Parse(strings.TrimSpace(e.Name))
-		if err != nil || u.Opaque != "" { // "a:b" has the scheme "a"
+		id := strings.TrimSpace(e.Name)
+		if !strings.Contains(strings.TrimSuffix(id, "/"), "/") { // a bare name, so "a:b" does not have the scheme "a"
+			id = "./" + id
+		}
+		u, err := folder.Parse(id)
+		if err != nil || u.Opaque != "" {
 			return nil, fmt.Errorf("%w: %.80q is not a percent-encoded URL", errListing, e.Name)
 		}
 

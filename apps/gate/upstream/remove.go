@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -50,6 +52,32 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 		return err
 	}
 	return errors.New("the upstream has accepted a DELETE, but still has the file: run dcann gate check")
+}
+
+// RemoveFiles removes files of the folder dir with one request each, and never a folder. Unlike Delete, it looks no name up, so
+// pass only names that the upstream has listed and served as files. A file that does not exist is not an error.
+func (v *Vault) RemoveFiles(ctx context.Context, dir string, names []string) error {
+	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.On(errBusy)}
+	for _, name := range names {
+		if err := checkFile(dir, name); err != nil {
+			return err
+		}
+
+		status, err := retry.Do(ctx, policy, func() (int, error) {
+			status, err := v.status(ctx, request{method: http.MethodDelete, path: dir + name})
+			if isBusy(status) {
+				return status, errBusy
+			}
+			return status, err
+		})
+		if err != nil {
+			return err
+		}
+		if !succeeded(status) && !isAbsent(status) {
+			return unexpected(http.MethodDelete, status)
+		}
+	}
+	return nil
 }
 
 // cleanUp removes a temporary file or folder of the gate, even after ctx is cancelled. It ignores failures.

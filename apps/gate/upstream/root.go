@@ -90,4 +90,8 @@ func isOutage(status int) bool {
 	return serverError || status == http.StatusUnauthorized || status == http.StatusTooManyRequests
 }
 
+func isBusy(status int) bool {
+	return status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
+}
+
 func isAbsent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }

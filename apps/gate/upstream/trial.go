@@ -100,7 +100,7 @@ func (t *trial) sendPatiently(ctx context.Context, r request,
 		}
 
 		last, err = send(ctx, r)
-		if err == nil && (last.StatusCode == http.StatusTooManyRequests || last.StatusCode == http.StatusServiceUnavailable) {
+		if err == nil && isBusy(last.StatusCode) {
 			discard(last)
 			last.Body = http.NoBody
 			return errBusy

@@ -35,7 +35,7 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 		})
 		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
 
-		p.expectExit(program.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.expectExit(program.ExitRefused, "cannot list all of purchases/", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdoutContains("First Vault", "vault", "ls")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})

@@ -2,7 +2,10 @@ package clitest
 
 import (
 	"net/http"
+	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -82,5 +85,83 @@ func TestMoveIsRefusedAtGateWithoutMoves(t *testing.T) {
 		}
 		d.expectPlaces(d.newVault, 0)
 		d.phone.upload("purchases/later", "still writable")
+	})
+}
+
+// The upstream lists a file or a folder, and always answers 404 for it.
+func TestMoveNamesWhatUpstreamDoesNotServeAndCanLeaveItBehind(t *testing.T) {
+	for unserved, wantText := range map[string]string{
+		"/2025/":       "cannot list all of purchases/2025/",
+		"/2025/a.json": "damaged or missing at the old vault First Vault: 2025/a.json",
+	} {
+		t.Run(unserved, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				d := newDeployment(t)
+				first := d.addVault("First Vault")
+				var broken atomic.Bool
+				root := d.useUpstream(first, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+					if broken.Load() && r.Method != http.MethodDelete && strings.HasSuffix(r.URL.Path, unserved) {
+						dav = http.NotFoundHandler()
+					}
+					dav.ServeHTTP(w, r)
+				})
+				p, _ := d.addHolder(first)
+				p.upload("purchases/2025/a.json", "old")
+				broken.Store(true)
+
+				move := []string{"strand", "move", "purchases", "--to", d.addVault("Second Vault").id, "--yes"}
+				p.expectExit(program.ExitRefused, wantText, move...)
+				expectFilesAtUpstream(t, root, 2)
+				p.expectExit(program.ExitOK, "stays in the storage of First Vault", append(move, "--abandon")...)
+				expectFilesAtUpstream(t, root, 1)
+				p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+			})
+		})
+	}
+}
+
+// The cancelled move deletes its copy, but no folder, in which the upstream may hide a file.
+func TestCancelledMoveDeletesNoFolderAtUpstream(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		second := d.addVault("Second Vault")
+		root := d.useUpstream(second, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+			if r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/") && !strings.Contains(r.URL.Path, "scratch") {
+				t.Errorf("the gate has deleted the folder %s", r.URL.Path)
+			}
+			dav.ServeHTTP(w, r)
+		})
+		p, _ := d.addHolder(d.addVault("First Vault"))
+		p.interruptMoveWhileCopying(second)
+		expectFilesAtUpstream(t, root, 1)
+		p.mustRun("strand", "move", "purchases", "--cancel")
+		expectFilesAtUpstream(t, root, 0)
+	})
+}
+
+func expectFilesAtUpstream(t *testing.T, root string, want int) {
+	t.Helper()
+	var files []string
+	err := filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files = append(files, path)
+		}
+		return err
+	})
+	if err != nil || len(files) != want {
+		t.Errorf("the upstream has %q (%v): expected %d files", files, err, want)
+	}
+}
+
+func TestMoveRevokesNoGrantThatMayWorkAgain(t *testing.T) {
+	withTwoDevices(t, func(d *twoDevices) {
+		d.setStatus(d.shop.ID, "suspended")
+		d.laptop.expectExit(program.ExitRefused, "first end it: dcann grant revoke "+string(d.grant.name), d.moveArgs()...)
+		d.expectPlaces(d.newVault, 0)
+
+		// A company that has lost its accreditation for good holds nobody back.
+		d.setStatus(d.shop.ID, "revoked")
+		d.phone.expectExit(program.ExitOK, "it ends with the move", d.moveArgs()...)
+		d.phone.expectGrants("revoked")
 	})
 }

@@ -58,6 +58,12 @@ func TestGateContract(t *testing.T) {
 		f.check(version.Body.Close())
 		_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: f.path, To: vault.End{Provider: f.shop, Path: "s/next"}})
 		f.check(err)
+		copied, _ := http.NewRequest(http.MethodPost, gateIssuer+vault.PathPlaces+"purchases",
+			strings.NewReader(`{"path":"`+f.path+`","names":["b/c.txt"]}`))
+		copied.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + token.AccessToken}}
+		answer, err := f.RoundTrip(copied)
+		f.check(err)
+		answer.Body.Close()
 		f.check(c.Undelete(ctx, deleted[0].ID))
 		_, err = c.Files(ctx, f.path)
 		f.check(err)

@@ -101,8 +101,8 @@ export class Files {
   }
 
   /**
-   * Lists all files recursively. `omitted` counts the files whose names the gate cannot serve. Unless that is 0, the
-   * list is incomplete.
+   * Lists all files recursively. `omitted` counts the files and folders that the gate cannot serve. Unless that is 0,
+   * the list is incomplete.
    * @param {string} [prefix] of the names: a folder such as 2026/, or more, such as purchase/2026-03.
    */
   async list(prefix = '') {
@@ -145,11 +145,12 @@ export class Files {
       const { headers, body } = most
         ? await this.#session.send(route, {
             headers: { range: `bytes=0-${most - 1}` },
-            most: 8 * most,
+            most: Infinity,
+            first: most, // a server may ignore the range
             form: forms.file,
           })
         : await download(this.#session, route)
-      await checkDigest(name, headers, body)
+      if (!most || body.size <= most) await checkDigest(name, headers, body)
       const version = headers.get('etag')?.replace(/^W\//, '') // Apache calls an ETag weak for a second after a write
       return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers), version }
     } catch (error) {
@@ -159,7 +160,7 @@ export class Files {
   }
 
   /**
-   * A deleted version of a file, also of a deleted place. The gate needs the feature moves. It is checked as in get.
+   * A deleted version of a file, also of a deleted place. It is checked as in get.
    * @param {{id: string, name?: string}} deleted
    */
   async getDeleted({ id, name = '' }) {

@@ -21,6 +21,7 @@ import { markUnknown, mayBeStored } from './outcome.js'
  * @property {string | Blob} [body]
  * @property {{inDoubt?: boolean}} [write] makes it a write. All its tries share this object.
  * @property {number} [most] the largest answer in bytes; default 8 MiB
+ * @property {number} [first] stop reading the body of a success once it has more than so many bytes
  * @property {boolean} [partial] if the body of a success breaks off, return what has come, with the error in `broken`
  * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells a gate's success from a proxy's without headers
  *
@@ -216,7 +217,7 @@ export class Gate {
    * @param {string} address
    * @param {Call} call
    */
-  async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
+  async #sendOnce(address, { most = 8 << 20, first, form, partial, ...init }) {
     const { fetch, patience } = this.#options
     const uploadTime = init.body instanceof Blob ? init.body.size / slowestUpload : 0
     const watchdog = startWatchdog(patience, uploadTime, most)
@@ -235,6 +236,7 @@ export class Gate {
         referrerPolicy: 'no-referrer',
       })
       let stream = response.body?.pipeThrough(watchdog.stream)
+      if (stream && first && response.ok) stream = stream.pipeThrough(endAfter(first))
       if (stream && partial && response.ok) {
         stream = untilBreak(stream, (error) => {
           broken = unreachable(error)
@@ -305,6 +307,19 @@ function startWatchdog(timeout, uploadTime, maxBytes) {
   })
   return { signal: request.signal, stream, stop: () => clearTimeout(timer) }
 }
+
+/**
+ * A stream that ends with the chunk that passes a number of bytes.
+ * @param {number} bytes
+ */
+const endAfter = (bytes) =>
+  new TransformStream({
+    transform(chunk, controller) {
+      controller.enqueue(chunk)
+      bytes -= chunk.length
+      if (bytes < 0) controller.terminate()
+    },
+  })
 
 /**
  * A stream that ends where another fails.

@@ -37,7 +37,7 @@ func TestUpstreamRecipe(t *testing.T) {
 
 	report := s.shell(t, `dcann gate check --upstream "http://$1/" --upstream-auth-file credential`, storage)
 	for line := range strings.Lines(report) {
-		optional := strings.Contains(line, "no MOVE") || strings.Contains(line, "ignores If-None-Match")
+		optional := strings.Contains(line, "ignores If-None-Match")
 		if !optional && !strings.HasSuffix(strings.TrimSpace(line), " ok") {
 			t.Errorf("gate check: %s", line)
 		}
@@ -83,6 +83,8 @@ func TestUpstreamRecipe(t *testing.T) {
 	ann.run(t, `strand move purchases --to "$vault" --yes`)
 	expect("the moved file", s.shell(t, `dcann --wallet "$1" vault get "$2"`, ann.wallet, file), "shoes")
 	expect("files after the move", stored(), "0")
+	s.shell(t, erase, string(ann.grant.Iss))
+	expect("folders after the erasure", s.shell(t, `ls storage/files/s`), "")
 
 	ben := join()
 	expect("files and their types before the erasure", stored(), "2")

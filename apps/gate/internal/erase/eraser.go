@@ -92,7 +92,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	var ownPlaces []rows.Place
 	err := er.Store.View(ctx, func(t *rows.Txn) error {
 		a = t.Account(passport)
-		ownPlaces = t.PlacesOf(passport)
+		ownPlaces = append(t.PlacesOf(passport), t.RemainsAsPlaces(passport)...)
 		return nil
 	})
 	if err != nil || !a.Erasing {
@@ -106,7 +106,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	}
 
 	for _, p := range ownPlaces {
-		if err := deleter.DeleteFolder(ctx, p.Path); err != nil {
+		if err := deleter.DeleteFolder(ctx, p); err != nil {
 			return err
 		}
 	}

@@ -208,6 +208,12 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	Queue(t, rows.PrefixErasedRows, waiting, e.now())
 	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
 
+	for _, remains := range t.RemainsOf(e.holder) {
+		if remains.Value == rows.LeftByMove { // after a replay: the original erase has deleted the folder
+			t.ForgetRemains(e.holder, remains.Key)
+		}
+	}
+
 	t.Lock(rows.PrefixUsage)
 	t.DeleteBatch(rows.PrefixUsage + holderKey + "/")
 	if !isGrantee(t, e.holder) {

@@ -35,9 +35,9 @@ type Backend interface {
 	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at rows.Target) error
-	// ClearPlace is called after the place at path was deleted. It returns ErrMayRemain if it cannot tell whether the
-	// files are gone.
-	ClearPlace(ctx context.Context, path string) error
+	// ClearPlace is called after a place was deleted, unless a move has ended it. It returns ErrMayRemain if it cannot tell
+	// whether the files are gone.
+	ClearPlace(ctx context.Context, p rows.Place) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.Target) (bool, error)
 	// isEmpty reports whether a place has no files.

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -223,11 +224,21 @@ func changedSinceRead(h http.Header, old *rows.File) bool {
 	return err == nil && old != nil && old.Modified > since.Unix()
 }
 
-// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags.
+// proxySuffix matches what a compressing proxy, such as Apache, appends to an ETag.
+var proxySuffix = regexp.MustCompile(`-(gzip|br|deflate|zstd)"$`)
+
+// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags. A client returns the ETag
+// that it got, so a listed one may lack its quotes, as from some upstreams, or have a proxy's suffix.
 func listsTag(h http.Header, name string, tags ...string) bool {
 	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
-		if slices.Contains(tags, strings.TrimSpace(tag)) {
-			return true
+		tag = strings.TrimSpace(tag)
+		if tag == "" { // in quotes, it would match a file without an ETag
+			continue
+		}
+		for _, spelling := range []string{tag, `"` + tag + `"`, proxySuffix.ReplaceAllString(tag, `"`)} {
+			if slices.Contains(tags, spelling) {
+				return true
+			}
 		}
 	}
 	return false
@@ -392,7 +403,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 }
 
 // ClearPlace does nothing: the files stay until the place is purged from the trash.
-func (*BlobBackend) ClearPlace(context.Context, string) error { return nil }
+func (*BlobBackend) ClearPlace(context.Context, rows.Place) error { return nil }
 
 func (s *BlobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
 	return p.Usage.Files == 0, nil

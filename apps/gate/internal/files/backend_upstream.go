@@ -50,7 +50,7 @@ func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstrea
 		return nil, err
 	}
 
-	items, err := p.Vault.ListAll(ctx, remote.Route())
+	items, err := p.Vault.ListBelow(ctx, remote.Path+"/", remote.Name)
 	if err != nil {
 		return nil, wrapUpstreamError(err)
 	}
@@ -138,6 +138,9 @@ func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Ta
 
 func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
+	if errors.Is(err, upstream.ErrLostFolder) { // the other folders stay readable, but no copy of the place is whole
+		return vault.Listing{Omitted: 1}, nil
+	}
 	if err != nil {
 		return l, err
 	}
@@ -283,7 +286,8 @@ func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
 	return p.Store.MarkChange(ctx, at)
 }
 
-func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
+func (p UpstreamBackend) ClearPlace(ctx context.Context, place rows.Place) error {
+	path := place.Path
 	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
 	if err != nil {
 		return err
@@ -306,12 +310,15 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
 		err = p.Vault.RemoveAll(ctx, at.Route())
 	}
 	if doubt != nil { // the attempt may have worked, but the gate cannot tell
-		return p.recordRemains(ctx, path, at.Path, doubt)
+		return p.recordRemains(ctx, place, at.Path, doubt)
 	}
 	if err != nil {
 		return wrapUpstreamError(fmt.Errorf("delete the folder of the place %s: %w", path, err))
 	}
-	return nil
+	return p.Store.Update(ctx, place.Holder, func(t *rows.Txn) error {
+		t.ForgetRemains(place.Holder, at.Path)
+		return nil
+	})
 }
 
 func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {

@@ -73,14 +73,14 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	})
 }
 
-// DeleteFolder deletes the folder of the place at path from the upstream. Blobs have no folders: each gets a job of its own.
+// DeleteFolder deletes the folder of a place from the upstream. Blobs have no folders: each gets a job of its own.
 // A folder that may remain is no error here, since a retry would not help: UpstreamFolders.Remains reports it.
-func (d *Deleter) DeleteFolder(ctx context.Context, path string) error {
+func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Place) error {
 	if !d.AtUpstream() {
 		return nil
 	}
 
-	err := d.ifAllowed(ctx, func() error { return d.backend.ClearPlace(ctx, path) })
+	err := d.ifAllowed(ctx, func() error { return d.backend.ClearPlace(ctx, p) })
 	if errors.Is(err, ErrMayRemain) {
 		return nil
 	}

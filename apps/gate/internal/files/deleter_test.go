@@ -55,7 +55,7 @@ func TestDeleterOnHoldLeavesUpstreamAlone(t *testing.T) {
 	_, listErr := d.CheckEmpty(t.Context(), rows.Place{Path: "s/a"})
 	for method, err := range map[string]error{
 		"CheckEmpty":   listErr,
-		"DeleteFolder": d.DeleteFolder(t.Context(), "s/a"),
+		"DeleteFolder": d.DeleteFolder(t.Context(), rows.Place{Path: "s/a"}),
 		"DeleteOrphan": d.DeleteOrphan(t.Context(), "s/a"),
 	} {
 		if !errors.Is(err, ErrDeletionOnHold) {
@@ -70,7 +70,8 @@ func TestDeleterOnHoldLeavesUpstreamAlone(t *testing.T) {
 
 func TestDeleterReportsFailureOfStore(t *testing.T) {
 	d := NewDeleter(func(context.Context) error { return storage.ErrUnavailable }, nil, nil, nil)
-	if err := d.DeleteFolder(t.Context(), "s/a"); !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, ErrDeletionOnHold) {
+	err := d.DeleteFolder(t.Context(), rows.Place{Path: "s/a"})
+	if !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, ErrDeletionOnHold) {
 		t.Errorf("got %v, want the store's error, and no hold", err)
 	}
 }

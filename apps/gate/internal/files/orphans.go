@@ -79,6 +79,11 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 			name = v.File.Blob
 		} else if rest, ok := strings.CutPrefix(key, rows.PrefixPlace+rows.PlacePrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
+		} else if strings.HasPrefix(key, rows.PrefixRemains) {
+			var cause rows.Remains
+			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
+				return true // as an orphan, the folder gets another attempt
+			}
 		}
 		fn(name)
 		return true
@@ -87,7 +92,7 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
 	return o.Store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
-		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash} {
+		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash, rows.PrefixRemains} {
 			errs = append(errs, r.Scan(prefix, "", add))
 		}
 		return errors.Join(errs...)

@@ -11,28 +11,20 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file keeps track of remains: the folders of deleted places at an upstream whose deletions the gate cannot rely on.
-// Their rows outlast an erasure, which is not complete until they are gone.
+// This file keeps track of the remains (see rows/remains.go) at an upstream whose deletions the gate cannot rely on. Their rows
+// outlast an erasure, which is not complete until they are gone.
 
 // ErrMayRemain says that a place is deleted at the gate, but that the upstream may still have its files.
 var ErrMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
-
-func remainsPrefix(passport registry.ID) string {
-	return rows.PrefixRemains + rows.PassportAlias(passport) + "/"
-}
 
 func mayRemain(folders []string, why error) error {
 	return fmt.Errorf("%w under %s/, because %v", ErrMayRemain, strings.Join(folders, "/, "), why)
 }
 
-// recordRemains notes the folder of the place at path, and returns ErrMayRemain.
-func (u UpstreamFolders) recordRemains(ctx context.Context, path, folder string, why error) error {
-	var p rows.Place
-	if _, err := u.Store.Read(ctx, rows.PrefixPlace+path, &p); err != nil {
-		return err
-	}
+// recordRemains notes the folder of a place, and returns ErrMayRemain.
+func (u UpstreamFolders) recordRemains(ctx context.Context, p rows.Place, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		t.Put(remainsPrefix(p.Holder)+folder, true)
+		t.PutRemains(p.Holder, folder, rows.FailedDeletion)
 		return nil
 	})
 	if err != nil {
@@ -40,7 +32,7 @@ func (u UpstreamFolders) recordRemains(ctx context.Context, path, folder string,
 	}
 
 	u.Trial.log.Warn("the files of a deleted place may remain at the upstream: delete them there",
-		"place", path, "customer", rows.PassportAlias(p.Holder), "error", why)
+		"place", p.Path, "customer", rows.PassportAlias(p.Holder), "error", why)
 	return mayRemain([]string{folder}, why)
 }
 
@@ -53,9 +45,9 @@ func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) erro
 
 	var folders, settled []string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
-		for _, e := range rows.Scan[rows.Raw](t, remainsPrefix(passport), "", 1<<30) {
+		for _, e := range t.RemainsOf(passport) {
 			if !t.Account(passport).Erasing && t.FolderInUse(e.Key) {
-				settled = append(settled, remainsPrefix(passport)+e.Key)
+				settled = append(settled, e.Key)
 			} else {
 				folders = append(folders, e.Key)
 			}
@@ -70,12 +62,18 @@ func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) erro
 	why := u.trialResult(ctx, "")
 	for _, folder := range folders {
 		if why == nil && u.isGone(ctx, folder) {
-			settled = append(settled, remainsPrefix(passport)+folder)
+			settled = append(settled, folder)
 		} else {
 			left = append(left, folder)
 		}
 	}
-	if err := u.Store.DeleteAll(ctx, settled); err != nil || len(left) == 0 {
+	err = u.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		for _, folder := range settled {
+			t.ForgetRemains(passport, folder)
+		}
+		return nil
+	})
+	if err != nil || len(left) == 0 {
 		return err
 	}
 
@@ -100,9 +98,9 @@ func (u UpstreamFolders) ForgetRemains(ctx context.Context, passport registry.ID
 		if t.Account(passport).Customer {
 			return nil
 		}
-		for _, e := range rows.Scan[rows.Raw](t, remainsPrefix(passport), "", 1<<30) {
+		for _, e := range t.RemainsOf(passport) {
 			folders = append(folders, e.Key+"/")
-			t.Delete(remainsPrefix(passport) + e.Key)
+			t.ForgetRemains(passport, e.Key)
 		}
 		return nil
 	})

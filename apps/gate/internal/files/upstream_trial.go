@@ -27,7 +27,7 @@ const (
 var errFailedTrial = errors.New("the upstream has failed the gate's test")
 
 // UpstreamTrial tests the upstream before the gate relies on its listings and deletions, and remembers the result. A move
-// copies what is listed and then deletes the folder, so an incomplete listing would lose files.
+// copies what is listed, so an incomplete listing would leave files behind.
 type UpstreamTrial struct {
 	log      *slog.Logger
 	requests chan trialRequest
@@ -160,7 +160,7 @@ var (
 )
 
 // AllowMove returns an error for the holder if the upstream has failed the test. path is that of the holder's place, or
-// empty if there is none yet. A holder can leave an upstream that is too full for the test, since only a deletion loses files.
+// empty if there is none yet. A holder can leave an upstream that is too full for the test, since the old folder stays.
 func (u UpstreamFolders) AllowMove(ctx context.Context, path string) error {
 	err := u.resultForHolder(ctx, path)
 	switch {

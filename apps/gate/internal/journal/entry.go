@@ -36,7 +36,7 @@ type Entry struct {
 	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	Subject string // the alias of a place, a passport, a customer or an invitation
 	Name    string // the alias of a file's name; empty for the place itself
-	Version string // the blob of the deleted, purged or undeleted file; ByProvider if the provider removed a place
+	Version string // the blob of the deleted, purged or undeleted file; ByProvider or ByMove for a deleted place
 }
 
 // EntryKind says which operation an entry records.
@@ -56,6 +56,9 @@ const (
 
 // ByProvider marks the deletion of a place by the provider, and not by its holder.
 const ByProvider = "provider"
+
+// ByMove marks the deletion of a place at the end of a move, which leaves its folder at the upstream.
+const ByMove = "move"
 
 // Ending is the revocation of a grant, or its replacement if Successor is set.
 type Ending struct {

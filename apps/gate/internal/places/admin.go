@@ -23,7 +23,7 @@ import (
 // there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
 // folder.
 
-// Info is the provider's view of a place. With an upstream, Files and Bytes are 0.
+// Info is the provider's view of a place.
 type Info struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
@@ -34,6 +34,9 @@ type Info struct {
 	Created  time.Time   `json:"created"`
 	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
 	Blocked  bool        `json:"blocked,omitzero"`
+
+	// Uncounted is true at a gate with an upstream. Files and Bytes are then unknown.
+	Uncounted bool `json:"uncounted,omitzero"`
 }
 
 // Mapped is a place that its provider has added.
@@ -89,7 +92,8 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 		}
 
 		return fn(Info{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
-			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
+			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked,
+			Uncounted: ps.Moves.Upstream})
 	})
 
 	if err == nil && unproved != nil {
@@ -148,6 +152,12 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 				folder)
 		}
+
+		if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
+			return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
+				`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
+		}
+		t.ForgetRemains(passport, folder)
 
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
 			path = rows.MappedPrefix + rows.RandomName()
@@ -231,6 +241,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
 			}
 
+			t.ForgetRemains(p.Holder, t.Folder(p.Path))
 			done = ps.Trash.DropPlace(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)

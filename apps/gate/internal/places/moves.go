@@ -172,6 +172,30 @@ func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vau
 	return ms.Folders.AllowMove(ctx, place.Path)
 }
 
+// RemoveCopied deletes files that the holder's wallet has copied to another vault, also from a frozen place, and returns their
+// names. Without an upstream it deletes none, since they go into the trash with their place.
+func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
+	if len(r.Names) > vault.MaxCopied {
+		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
+	}
+
+	var p rows.Place
+	if _, err := ms.Store.Read(ctx, rows.PrefixPlace+r.Path, &p); err != nil {
+		return nil, err
+	}
+	if !p.BelongsTo(holder) || p.ID != id {
+		return nil, rows.ErrNotYours
+	}
+	if !ms.Upstream {
+		return nil, nil
+	}
+
+	if err := ms.Folders.AllowDeletion(ctx, p); err != nil {
+		return nil, err
+	}
+	return r.Names, ms.Folders.RemoveCopied(ctx, p, r.Names)
+}
+
 // Writable checks that a target's place exists and is not frozen.
 func (ms *Moves) Writable(ctx context.Context, at rows.Target) error {
 	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })

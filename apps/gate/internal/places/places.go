@@ -205,18 +205,26 @@ func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 }
 
 // Delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
-// holders' places.
-func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) error {
+// holders' places. copied is empty unless the deletion ends a move, which deletes no file at an upstream: see RemoveCopied.
+func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
 	var p rows.Place
-	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
-	if err != nil || !found {
-		return err
-	}
-	if p.Holder != holder || p.ID != id {
+	var movedAway bool
+	err := ps.Store.View(ctx, func(t *rows.Txn) error {
+		movedAway = t.Get(rows.PrefixPlace+path, &p) && p.Deleted != "" && t.IsLeftByMove(p)
 		return nil
+	})
+	if err != nil || p.Holder != holder || p.ID != id || movedAway {
+		return err
 	}
 	if err := ps.Moves.Folders.AllowDeletion(ctx, p); err != nil {
 		return err
+	}
+
+	if copied != "" && ps.Moves.Upstream {
+		if err := ps.Moves.Folders.CheckLeftovers(ctx, p, copied); err != nil {
+			return err
+		}
+		return ps.remove(ctx, p, journal.ByMove)
 	}
 
 	const byHolder = ""
@@ -231,16 +239,19 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) 
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder
-// asked.
+// remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, journal.ByMove, or
+// empty if the holder asked.
 func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
 			return err
 		}
+		if done && by == journal.ByMove {
+			return nil
+		}
 		if done {
-			return ps.Backend.ClearPlace(ctx, p.Path)
+			return ps.Backend.ClearPlace(ctx, p)
 		}
 	}
 }
@@ -268,7 +279,10 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a place, this field of the journal entry says who deleted it
 			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
-			ps.Trash.DeletePlace(t, current)
+			ps.Trash.DeletePlace(t, current, by)
+		} else if p.Deleted != "" && by == journal.ByMove && !a.Erasing {
+			// An earlier deletion of the place may have failed at the upstream.
+			t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
 		}
 
 		if by == journal.ByProvider {

@@ -194,7 +194,7 @@ func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) 
 		current.Act = last.Counter
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
-			r.trash.DeletePlace(t, current)
+			r.trash.DeletePlace(t, current, last.Version)
 			if last.Version == journal.ByProvider { // the provider deleted the place, not its holder
 				trash.MarkRemoved(t, current.Holder)
 			}

@@ -83,7 +83,8 @@ const (
 	PrefixFolderPath     = "zf/" // + such a folder: the path
 	PrefixInvitationID   = "zi/" // + id of an invitation: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
-	PrefixRemains        = "zl/" // + alias of a passport + "/" + a deleted place's folder that the upstream may still have
+	PrefixRemains        = "zl/" // + alias of a passport + "/" + a deleted place's folder that the upstream may still have: Remains
+	PrefixReserved       = "zm/" // + such a folder: the alias
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow

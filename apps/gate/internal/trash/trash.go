@@ -91,8 +91,12 @@ func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.U
 	return key
 }
 
-// DeletePlace moves a place into the trash, and stores its row.
-func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place) {
+// DeletePlace moves a place into the trash, and stores its row. by is the Version of the deletion's journal entry.
+func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place, by string) {
+	if by == journal.ByMove {
+		t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
+	}
+
 	a := t.Account(p.Holder)
 	a.Live.Add(-1, p.Usage)
 	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
@@ -113,6 +117,7 @@ func MarkRemoved(t *rows.Txn, holder registry.ID) {
 // UndeletePlace takes a place out of the trash, and stores its row.
 func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
+	t.ForgetRemains(p.Holder, t.Folder(p.Path))
 	a := t.Account(p.Holder)
 	a.Live.Add(1, p.Usage)
 	p.Deleted = ""

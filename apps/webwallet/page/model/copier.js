@@ -21,6 +21,7 @@ import { Problem } from './problem.js'
  * @property {Set<string>} conflicts the names under which differing versions were saved
  * @property {Set<string>} spared copies that stay, since the source may have lost their files
  * @property {Set<string>} again copied once more, since the target no longer had them
+ * @property {Set<string>} left not copied, and still in the old vault's storage
  */
 
 /** Bounds the copying from a place that cannot be frozen, and keeps changing. */
@@ -33,7 +34,7 @@ const damagedDigest = 'unreadable'
 const neverCopied = 'none'
 
 /** @returns {Findings} */
-export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), again: new Set() })
+export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), again: new Set(), left: new Set() })
 
 /** @type {(name: string, digest: string) => string} */
 const conflictName = (name, digest) => `${name}.conflict-${digest.slice(0, 8)}`
@@ -65,6 +66,8 @@ export class Copier {
   copied = new Map()
   /** Persists `copied`. It is called periodically, since a closed tab runs no `finally`. */
   save = () => {}
+  /** @type {Item[]} the source's files in the last pass */
+  listed = []
   /** @type {string[]} the source's files that the last pass could not copy */
   damaged = []
   /** @type {string[]} the source's files that the last pass has left for the holder to decide */
@@ -74,6 +77,8 @@ export class Copier {
 
   /** @type {Map<string, string>} the digests of this attempt's uploads, by their name at the target */
   #uploaded = new Map()
+  /** @type {Set<string>} the files that were listed, but not found */
+  #missed = new Set()
   /** @type {Map<string, Item>} the target's files */
   #targetFiles = new Map()
   /** @type {Map<string | undefined, Deleted[]> | undefined} the target's deleted versions, once they are needed */
@@ -124,10 +129,12 @@ export class Copier {
           changed = true
         } catch (error) {
           const isDamaged = refusedAs(error, 'damaged') || (await this.source.hasLostFile(error, file, files))
-          if (isDamaged) {
+          const isMissing = refusedAs(error, 'not-found')
+          if (isDamaged || (isMissing && this.#missed.has(file.name) && (await this.#sourceLacks(file)))) {
             this.#markDamaged(file.name)
-          } else if (refusedAs(error, 'not-found')) {
-            changed = true // the next pass lists the files again
+          } else if (isMissing) {
+            this.#missed.add(file.name)
+            changed = true // the next listing shows whether it was deleted
           } else {
             throw error
           }
@@ -139,10 +146,26 @@ export class Copier {
     }
   }
 
+  /**
+   * Whether the source does not serve a file that it lists.
+   * @param {Item} file
+   */
+  #sourceLacks(file) {
+    return this.source.read(file).then(
+      () => false,
+      (error) => refusedAs(error, 'not-found'),
+    )
+  }
+
   /** @param {string} name */
   #markDamaged(name) {
     this.damaged.push(name)
     if (!this.#targetFiles.has(name) && !this.copied.has(name)) this.copied.set(name, { sha256: neverCopied })
+  }
+
+  /** Adds the files that the last pass could not copy to the findings. */
+  reportLeftBehind() {
+    for (const name of this.damaged) this.#report('left', name)
   }
 
   /** The names of the source's files that the target lacks, or has with other content. */
@@ -150,7 +173,7 @@ export class Copier {
     const names = []
     for (const file of await this.#list()) {
       const { sourceDigest, targetDigest } = await this.#digests(file).catch((error) => {
-        if (!refusedAs(error, 'damaged')) throw error
+        if (!refusedAs(error, 'damaged') && !refusedAs(error, 'not-found')) throw error
         return { sourceDigest: damagedDigest, targetDigest: '' }
       })
       if (sourceDigest !== targetDigest) names.push(file.name)
@@ -166,6 +189,7 @@ export class Copier {
     this.#targetFiles = new Map(targetListing.files.map((file) => [file.name, file]))
 
     this.#trash = undefined
+    this.listed = files
     this.damaged = []
     this.withheld = []
 
@@ -332,6 +356,9 @@ export class Copier {
   async #wasReplacedAtTarget({ name, size }, sourceDigest) {
     const wasCopied = await this.#hasCopied(name, sourceDigest)
     if (!wasCopied && !this.unchanged) return false
+    // The move itself has deleted the copy if an upstream has omitted the file from a listing.
+    const fromUpstream = this.source instanceof Place && this.source.lacksTrash
+    if (fromUpstream && (!wasCopied || !this.#targetFiles.has(name))) return false
 
     if (!this.#trash) {
       const deleted = await this.target.gate.deleted()

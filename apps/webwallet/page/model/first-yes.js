@@ -21,19 +21,13 @@ export const shapesOfRequest = ({ permission }) =>
   (permission.shapes ?? Object.keys(shapes)).filter((shape) => permission.class.includes(shapes[shape]?.class))
 
 /**
- * Throws if a vault lacks a feature that the request needs, or requires an invitation. This is checked before the
- * passport is created.
+ * Throws if a vault requires an invitation, and there is none. This is checked before the passport is created.
  * @param {import('./vaults.js').Vault} vault
- * @param {GrantRequest} request
  * @param {string} invitation
  */
-export async function requireSuitableVault(vault, { permission }, invitation) {
-  const { gate, invitations } = await offerOf(vault)
-  const parameters = { vault: vault.name }
-  const lacksShapes = Boolean(permission.shapes) && !gate.has('shapes')
-  const lacksSubscribe = permission.actions.includes('subscribe') && !gate.has('subscribe')
-  if (lacksShapes || lacksSubscribe) throw new Problem('error.first.unfit', parameters)
-  if (invitations && !invitation) throw new Problem('error.first.invitation', parameters)
+export async function requireInvitation(vault, invitation) {
+  const { invitations } = await offerOf(vault)
+  if (invitations && !invitation) throw new Problem('error.first.invitation', { vault: vault.name })
 }
 
 /**

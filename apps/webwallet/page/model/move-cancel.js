@@ -121,10 +121,13 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
     await guard()
     await revokeGrantsOf(session, targetPlace.strand)
     if (choice === 'fetch') return drain(targetPlace, backCopier, ask)
+    await targetPlace.removeMoved(backCopier.listed)
+    return true
   }
 
+  const copies = await targetPlace.list()
   await guard()
-  await targetPlace.remove()
+  await targetPlace.removeMoved(copies)
   return true
 }
 

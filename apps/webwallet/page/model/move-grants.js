@@ -1,8 +1,8 @@
 // Handles grants when strands move to another vault. Each gets a successor at the new vault, or is revoked.
 //
 // A strand is one of the holder's data folders. A successor is the grant that replaces another.
-import { Refusal } from '../../../../registry/client/js/index.js'
-import { gateOf } from './parties.js'
+import { isOpen, Refusal } from '../../../../registry/client/js/index.js'
+import { lookUpParty, nameOf } from './parties.js'
 import { belongsTo, describeGrants, grantsAt, replaceGrant, revokeAll, revokeStrays } from './permissions.js'
 import { Problem } from './problem.js'
 
@@ -13,8 +13,11 @@ import { Problem } from './problem.js'
 
 /** @typedef {{ old: Strand, strand: Strand }} Pair a strand at its old place and at its new one */
 
-/** Reasons for which no vault would take a successor. */
-const finalReasons = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
+/** Reasons for which no vault will ever take a successor. */
+const finalReasons = ['expired', 'epoch-changed']
+
+/** Reasons for which no vault takes a successor now. */
+const passingReasons = ['grantee-inactive', 'use-not-accredited', 'class-changed']
 
 /**
  * Whether an error means that a grant can have no successor.
@@ -23,28 +26,35 @@ const finalReasons = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-a
 export const hasLapsed = (error) => error instanceof Refusal && finalReasons.includes(error.reason)
 
 /**
+ * Whether an error means that a grant can have no successor now, but may work again.
+ * @param {unknown} error
+ */
+export const isPaused = (error) => error instanceof Refusal && passingReasons.includes(error.reason)
+
+/**
  * Classifies the grants that have not ended:
- * - movable: they can continue at the vault `to`
- * - unsupported: they need shapes or the action "subscribe", which that vault lacks
+ * - movable: they can continue at another vault
  * - ending: the number of the others
  * @param {Session} session
  * @param {VerifiedGrant[]} all
- * @param {string} to
  */
-export async function classifyGrants(session, all, to) {
+export async function classifyGrants(session, all) {
   const grants = all.filter((grant) => !grant.ended)
   await describeGrants(session, grants)
-  const live = grants.filter((grant) => grant.movable || isLeftBehind(session, grant))
+  const movable = grants.filter((grant) => grant.movable || isLeftBehind(session, grant))
+  return { movable, ending: grants.length - movable.length }
+}
 
-  const { gate } = await gateOf(session, to)
-  const unsupported = live.filter(({ content }) => {
-    if (content.shapes && !gate.has('shapes')) return true
-    return content.actions.includes('subscribe') && !gate.has('subscribe')
-  })
-  return {
-    movable: live.filter((grant) => !unsupported.includes(grant)),
-    unsupported,
-    ending: grants.length - live.length,
+/**
+ * Throws if a move would revoke a grant that may work again. Its company would then delete the holder's data.
+ * @param {Session} session
+ * @param {VerifiedGrant[]} unmovable
+ */
+export async function refusePaused(session, unmovable) {
+  for (const { status, content, company } of unmovable) {
+    if (['epoch-changed', 'unconfirmed', 'disputed', 'strand-gone'].includes(status)) continue
+    const party = isOpen(content) ? undefined : await lookUpParty(session, content.grantee.id).catch(() => undefined)
+    if (party?.organisation?.status !== 'revoked') throw new Problem('error.move.paused', { company })
   }
 }
 
@@ -100,6 +110,8 @@ export async function carryGrants(session, { from, to, keep }, pairs, { signer, 
     try {
       await replaceGrant(session, grant, /** @type {Signer} */ (signer), { aud: to, paths: newPaths(grant, pairs) })
     } catch (error) {
+      if (isPaused(error))
+        throw new Problem('error.move.paused', { company: await nameOf(session, grant.content.grantee.id) })
       const changedElsewhere = error instanceof Problem && error.key === 'error.grant.changed' // on another device
       if (!changedElsewhere && !hasLapsed(error)) throw error
       dropped++

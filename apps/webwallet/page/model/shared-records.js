@@ -5,7 +5,6 @@
 import { readFileName } from '../../../../registry/client/js/permission.js'
 import { parseName, shapes } from '../../../../registry/client/js/shapes.js'
 import { coveredStrands } from './answer.js'
-import { gateOf, nameOf } from './parties.js'
 import { Problem } from './problem.js'
 import { eachFile, findStrand, listFiles, listFolder, readFile, withoutRepeats } from './records.js'
 import { samePlace } from './vaults.js'
@@ -20,30 +19,6 @@ import { samePlace } from './vaults.js'
  * @property {string} shape
  * @property {string} [month]
  */
-
-/**
- * Throws unless a vault can limit a grant by `shapes` and `since`.
- * @param {Session} session
- * @param {string} provider
- */
-export async function requireShapes(session, provider) {
-  const { gate } = await gateOf(session, provider)
-  const { dcann_features: features } = await gate.metadata()
-  if (!Array.isArray(features) || !features.includes('shapes')) {
-    throw new Problem('error.request.noShapes', { vault: await nameOf(session, provider) })
-  }
-}
-
-/**
- * Throws unless a vault can notify a company of changes.
- * @param {Session} session
- * @param {string} provider
- */
-export async function requireSubscribe(session, provider) {
-  const { gate } = await gateOf(session, provider)
-  await gate.metadata()
-  if (!gate.has('subscribe')) throw new Problem('error.request.noSubscribe', { vault: await nameOf(session, provider) })
-}
 
 /**
  * @param {Session} session
@@ -98,7 +73,6 @@ export async function shareableRecords(session, request) {
       const lists = await Promise.all(requested.map((shape) => shapedFiles(session, strand, shape)))
       const files = lists.flat()
       if (files.length === 0 && !importTargets.some((target) => samePlace(target, strand))) return undefined
-      await requireShapes(session, strand.provider)
       return { strand, files }
     } catch (error) {
       errors.push(error)

@@ -5,6 +5,7 @@ import { filesOf, vaultWithoutTrash } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
 import { download, emptyState, note, notice, page, paragraph } from '../ui/parts.js'
 import { navigate } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
@@ -53,7 +54,7 @@ export default async function fileScreen({ session, params: [id, name], signal }
 
   return page(
     { title: fileName(name), back, lead },
-    await preview(files, item, signal),
+    await preview(files, item, signal).catch((error) => previewFailure(error, name)),
     actions(
       button(t('file.download'), save, { kind: 'primary', icon: 'download' }),
       button(t('file.delete'), remove, { icon: 'trash' }),
@@ -71,14 +72,7 @@ export default async function fileScreen({ session, params: [id, name], signal }
 async function preview(files, item, signal) {
   const { name } = item
   const isTruncated = item.size > maxTextBytes
-  let content
-  try {
-    const response = await files.get(name, { most: isTruncated ? maxTextBytes : undefined })
-    content = response.content
-  } catch (error) {
-    if (/** @type {any} */ (error).reason !== 'damaged') throw error
-    return notice('danger', t('error.file.damaged', { name: fileName(name) })) // it can still be deleted
-  }
+  let { content } = await files.get(name, { most: isTruncated ? maxTextBytes : undefined })
 
   if (!pictureTypes.test(content.type)) return textPreview(content, isTruncated)
   if (item.size > maxPictureBytes) return noPreview(t('file.large', { most: sizeText(maxPictureBytes) }))
@@ -97,6 +91,16 @@ async function preview(files, item, signal) {
     alt: name,
     onerror: ({ target }) => target.replaceWith(noPreview(t('file.format'))),
   })
+}
+
+/**
+ * Stands in for a preview that has failed, since the file can still be downloaded or deleted.
+ * @param {any} error
+ * @param {string} name
+ */
+function previewFailure(error, name) {
+  if (error.reason === 'damaged') return notice('danger', t('error.file.damaged', { name: fileName(name) }))
+  return notice('warning', explain(error))
 }
 
 /**

@@ -5,7 +5,7 @@ import { shapes } from '../../../../registry/client/js/shapes.js'
 import { checkRequest } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
 import { fields, withChanges } from '../model/details.js'
-import { requireSuitableVault, shapesOfRequest, storeInitialData } from '../model/first-yes.js'
+import { requireInvitation, shapesOfRequest, storeInitialData } from '../model/first-yes.js'
 import { usePasskey } from '../model/passkey.js'
 import { Problem } from '../model/problem.js'
 import { Store, tabDraft } from '../model/store.js'
@@ -185,7 +185,7 @@ function signUpForm(signUp, listing, otherWays) {
 async function checkVault(request, vaults, data) {
   if (request.signInAlone) return
   const vault = vaults.find(({ id }) => id === chosenVault(data))
-  if (vault) await requireSuitableVault(vault, request, invitationIn(data))
+  if (vault) await requireInvitation(vault, invitationIn(data))
 }
 
 /** The steps after Yes. A second run resumes where the first one failed, also after a reload. */

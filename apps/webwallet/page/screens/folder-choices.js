@@ -5,7 +5,7 @@ import { earlierExclusions } from '../model/company-login.js'
 import { nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
 import { ensureStrands } from '../model/records.js'
-import { requireShapes, requireSubscribe, shareableRecords } from '../model/shared-records.js'
+import { shareableRecords } from '../model/shared-records.js'
 import { explain } from '../ui/errors.js'
 import { choices, notice, stack } from '../ui/parts.js'
 import { t } from '../ui/text.js'
@@ -89,8 +89,6 @@ export async function folderChoices(session, request, decision, signal) {
       const provider = hasFolders ? selected[0]?.provider : chosenVault(data)
       if (!provider) throw new Problem('error.request.noFolder')
       if (!allAt(selected, provider)) throw new Problem('error.request.twoVaults')
-      if (shareable) await requireShapes(session, provider)
-      if (permission.actions.includes('subscribe')) await requireSubscribe(session, provider)
 
       const home = { provider, invitation: invitationIn(data) }
 

@@ -112,7 +112,7 @@ async function sourceStep(session, copy, signal) {
  */
 async function confirmStep(session, copy, move, signal) {
   const names = await vaultNames(session, move)
-  const grants = await grantsIn(session, copy, move.strands, move.to)
+  const grants = await grantsIn(session, copy, move.strands)
   const copiedFolders = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
   const listings = await Promise.all(copiedFolders.map(({ source }) => source.list()))
   const removedFolders = move.strands.filter(({ id }) => !strandOf(session, id))
@@ -151,7 +151,7 @@ async function confirmStep(session, copy, move, signal) {
       { text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
       submit,
       removedFolders.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
-      grantChoice(session, grants, names, () => false, t('moveCopy.keep.note')),
+      grantChoice(session, grants, () => false, t('moveCopy.keep.note')),
     ),
   )
 }

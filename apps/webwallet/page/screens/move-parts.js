@@ -108,26 +108,14 @@ export async function destinationForm(session, strands, from, nextStep) {
 /**
  * Warns of the grants that cannot move, and has a check box (field "keep") for each of the others.
  * @param {Session} session
- * @param {{ movable: VerifiedGrant[], unsupported: VerifiedGrant[], ending: number, unreadable?: number }} grants
- * @param {{ from: string, to: string }} names
+ * @param {{ movable: VerifiedGrant[], ending: number, unreadable?: number }} grants
  * @param {(grant: VerifiedGrant) => boolean} isChecked
  * @param {string} hint
  */
-export function grantChoice(
-  session,
-  { movable, unsupported, ending: endingCount, unreadable = 0 },
-  names,
-  isChecked,
-  hint,
-) {
+export function grantChoice(session, { movable, ending: endingCount, unreadable = 0 }, isChecked, hint) {
   return [
     endingCount > 0 && notice('warning', t('moveVault.ending', { count: endingCount })),
     unreadable > 0 && notice('warning', t('unreadable.move', { count: unreadable })),
-    unsupported.length > 0 &&
-      notice(
-        'warning',
-        t('moveVault.shaped', { ...names, companies: listOf([...new Set(unsupported.map(granteeName))]) }),
-      ),
     movable.length > 0 && [
       choices(
         { legend: t('moveVault.keep'), name: 'keep', several: true },

@@ -549,12 +549,6 @@ export default {
   'error.request.otherKinds':
     'Ihre Einträge liegen in einem Ordner, der auch Datenarten hat, die diese Anfrage nicht nennt. Er lässt sich daher nicht ' +
     'freigeben. Seine Arten können Sie unter Meine Daten ändern.',
-  'error.request.noSubscribe':
-    '{vault} kann einem Unternehmen keine Änderungen melden, wie es diese Anfrage verlangt. ' +
-    'Bitten Sie um ein Update oder wechseln Sie unter Meine Daten den Tresor.',
-  'error.request.noShapes':
-    '{vault} kann eine Freigabe nicht auf bestimmte Einträge beschränken. Für diese Anfrage lässt sich dort nichts freigeben. ' +
-    'Bitten Sie um ein Update oder wechseln Sie unter Meine Daten den Tresor.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Ihr Pass hat keinen solchen Ordner. Sehen Sie unter Meine Daten nach.',
@@ -581,9 +575,6 @@ export default {
     'Nicht gespeichert, weil auf diesem Gerät inzwischen geändert oder nicht lesbar: {names}. Wählen Sie erneut aus, was ' +
     'fehlt.',
   'error.upload.both': '{local} {stopped}',
-  'error.move.omitted':
-    'Ihr Tresor kann die Namen einiger Einträge ({count}) nicht weitergeben; ein Umzug würde sie verlieren. Bitten Sie ihn ' +
-    'erst, sie umzubenennen.',
   'error.move.elsewhere':
     'Ein anderes Gerät hat inzwischen einen Ordner verschoben oder geändert. Öffnen Sie Tresor wechseln erneut, um ' +
     'fortzufahren.',

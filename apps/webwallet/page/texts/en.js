@@ -523,12 +523,6 @@ export default {
   'error.request.otherKinds':
     'Your records can’t be shared because their folder also has data types that this request doesn’t cover. You can ' +
     'change the folder’s data types in My data.',
-  'error.request.noSubscribe':
-    'This request needs change notifications, which {vault} doesn’t support. Ask the provider to upgrade, or move to ' +
-    'another vault in My data.',
-  'error.request.noShapes':
-    '{vault} can’t limit a permission to specific records, so nothing there can be shared for this request. Ask the ' +
-    'provider to upgrade, or move to another vault in My data.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'We couldn’t find that folder in your passport. Check My data.',
@@ -550,9 +544,6 @@ export default {
   'error.upload.local':
     'These files changed or couldn’t be read on this device, so they weren’t uploaded: {names}. Select them again.',
   'error.upload.both': '{local} {stopped}',
-  'error.move.omitted':
-    'Some items ({count}) have unsupported names and would be lost in a move. Ask your vault provider to rename them ' +
-    'first.',
   'error.move.elsewhere':
     'A folder was moved or changed on another device. To continue, open Move to another vault again.',
   'error.move.unsupported': 'One of these vaults doesn’t support moves. Ask its provider to update it.',

@@ -86,6 +86,15 @@ async function assertDownloads(download, want) {
   assert.ok(want.equals(got), `wrong content with the faults ${JSON.stringify(faults)}`)
 }
 
+await test('the first bytes of a large file come also from a server that ignores ranges', async () => {
+  const content = makeContent(3e6, 'whole')
+  await store(content)
+
+  for (const most of [2, 100_000]) {
+    await assertDownloads(withFaults({ droppedHeaders: ['range'] }).get('file', { most }), content.subarray(0, most))
+  }
+})
+
 await test('a download of 100 MB resumes after each of many breaks', async () => {
   const large = makeContent(100e6, 'large')
   await store(large)

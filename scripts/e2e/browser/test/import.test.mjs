@@ -583,16 +583,6 @@ test('she imports from a request and comes back; a stop and a full vault lose no
     await phone.page.getByText(msg('import.undone', { count })).waitFor()
     await imports.nth(at).waitFor({ state: 'detached' })
   }
-
-  // A vault that announces no features cannot limit a grant to some records, so Yes is not offered.
-  await phone.page.route('**/.well-known/oauth-authorization-server', async (route) => {
-    const response = await route.fetch()
-    await route.fulfill({ response, json: { ...(await response.json()), dcann_features: undefined } })
-  })
-
-  await reopen(phone, await requestLink({ detail: { shapes: ['purchase'] } }))
-  await waitForText(phone, msg('error.request.noShapes', { vault: 'Vault One' }))
-  assert.equal(await phone.page.getByRole('button', { name: msg('request.yes') }).count(), 0)
 })
 
 test('she fills in her name from a request, and her yes covers the address that she has yet to add', async (t) => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readdirSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
@@ -271,26 +271,65 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   // With an upstream, a deletion is final, so the wallet asks first.
   await visit(phone, '#/deleted', msg('deleted.title'))
   await waitForText(phone, msg('deleted.final', { vault: 'Vault Two' }))
+
+  // A file whose preview fails can still be deleted.
+  await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, (route) => route.abort(), { times: 1 })
   await visit(phone, '#/data/purchases/file/b.txt', 'b.txt')
+  await waitForText(phone, msg('error.gate.unreachable'))
   await press(phone, msg('file.delete'))
   await phone.page.getByRole('dialog').getByText(msgLike('deleted.final')).waitFor()
   await answerDialog(phone, msg('file.delete'))
   await waitForScreen(phone, msg('shapes.purchase'))
 
+  // The move back cannot read one listed file, and leaves exactly that one at the upstream.
+  await put('c.txt', 'third')
+  await phone.page.route(`${testbed.vault2.url}/s/*/c.txt`, (route) =>
+    route.continue({ url: `${route.request().url()}.absent` }),
+  )
   await chooseVault(phone, 'Vault One')
   await waitForText(phone, msg('moveVault.final', { from: 'Vault Two' }))
   await press(phone, msg('moveVault.go'))
-  await phone.page.getByRole('dialog').getByText(msgLike('moveVault.agree.final')).waitFor()
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msgLike('moveVault.agree.damaged', { names: 'c.txt' }))
+    .waitFor()
   assert.equal((await placesAt(phone, testbed.vault2)).length, 1)
 
   await answerDialog(phone, msg('moveVault.agree.yes'))
-  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault Two' }))
+  await waitForText(phone, msgLike('moveVault.found.left'))
   assert.deepEqual(await files(), { 'a.txt': 'first' })
+  const left = readdirSync(root, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  assert.deepEqual(
+    left.map((entry) => entry.name),
+    ['c.txt'],
+  )
+})
+
+test('a move does not begin while it would revoke a permission that is only paused', async () => {
+  const phone = await newPhone()
+  await setUpWithTerminal(phone, 'paused')
+  await grantOne(phone)
+
+  // The vault reports the grant as it does after a restore.
+  await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
+    const response = await route.fetch()
+    const holder = await response.json()
+    for (const grant of holder.grants) grant.status = 'paused'
+    await route.fulfill({ response, json: holder })
+  })
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.move.paused', { company: 'Corner Shop' }))
+
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await chooseVault(phone, 'Vault Two')
+  await waitForText(phone, msg('moveVault.keep'))
 })
 
 test('a gate without moves is refused, and a move that an earlier wallet has left is finished', async () => {
   const phone = await newPhone()
-  let hidden = ['shapes', 'moves']
+  let hidden = ['moves']
   await phone.page.route(`${testbed.vault2.url}/.well-known/*`, async (route) => {
     const response = await route.fetch()
     const metadata = await response.json()
@@ -303,18 +342,15 @@ test('a gate without moves is refused, and a move that an earlier wallet has lef
   await put('b.txt', 'second')
 
   const grant = await grantOne(phone)
-  await grantOne(phone, { detail: { shapes: ['purchase'] } })
 
   await chooseVault(phone, 'Vault Two')
   await press(phone, msg('moveVault.go'))
   await waitForError(phone, msg('error.move.unsupported'))
 
-  hidden = ['shapes']
+  hidden = []
   await phone.page.reload()
   await unlockWallet(phone)
   await chooseVault(phone, 'Vault Two')
-  await waitForText(phone, msgLike('moveVault.shaped', { to: 'Vault Two' }))
-  await checkScreen(phone.page, 'move-without-shapes')
   await phone.page.route(`${testbed.vault2.url}/dcann/grants`, (route) => route.abort(), { times: 1 })
   await press(phone, msg('moveVault.go'))
   await waitForError(phone, msg('error.gate.unreachable'))

@@ -8,8 +8,7 @@ import { newPhone, test, testbed, until } from '../lib/index.mjs'
 import { repository } from '../lib/testbed.mjs'
 import { msg, serveEarlierModule } from '../lib/texts.mjs'
 import { addFolder, requestLink, waitForText } from './steps-grants.mjs'
-import { createPassport, press, reopen, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
-import { checkNewSheet, createOnlyPasskey, typeSheetAndKeepChanges } from './steps-sheet.mjs'
+import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /**
  * Opens a link, and counts the round trips and requests until the button Yes is shown. It holds all requests until the
@@ -122,30 +121,6 @@ async function useEarlierRelease(phone, commit) {
     },
   )
 }
-
-test('the wallet of 0.18.0 opens a passport whose sheet was replaced, and recovers it with the new sheet', async () => {
-  const phone = await newPhone()
-  const old = await createPassport(phone)
-  await addFolder(phone, 'Kept')
-  await visit(phone, '#/replace-sheet', msg('replace-sheet.title'))
-  await typeSheetAndKeepChanges(phone, old, msg('replace.new'))
-  await press(phone, msg('replace.create'))
-  const sheet = await checkNewSheet(phone)
-  await createOnlyPasskey(phone)
-  await waitForScreen(phone, msg('replace.done'))
-
-  await useEarlierRelease(phone, 'df07847e')
-  await reopen(phone, '#/data')
-  await waitForText(phone, 'Kept')
-  await visit(phone, '#/history', msg('history.title'))
-  await waitForText(phone, msg('change.sheet')) // that release has no text for a replacement
-
-  await visit(phone, '#/recover', msg('recover.title'))
-  await typeSheetAndKeepChanges(phone, sheet, msg('passkey.title'))
-  await press(phone, msg('passkey.create'))
-  await waitForScreen(phone, msg('review.none'))
-  phone.requests.length = 0 // those of the earlier release
-})
 
 test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
   const phone = await newPhone()

@@ -63,9 +63,11 @@ var customerColumns = []string{"passport", "label", "plan", "status", "since", "
 
 func customerCells(c gate.Customer, u gate.Usage) []string {
 	n := func(v int64) string { return strconv.FormatInt(v, 10) }
+	stored := func(v int64) string { return ifCounted(c.Uncounted, n(v)) }
 	return []string{string(c.Passport), c.Label, c.Plan, c.StatusIn(u.Month), date(c.Since),
 		unlessZero(c.QuotaBytes), unlessZero(c.QuotaFiles),
-		n(c.Places), n(c.Grants), n(c.Files), n(c.Bytes), n(c.DeletedBytes), u.Month, n(u.Peak), n(u.Sent), n(u.Received)}
+		n(c.Places), n(c.Grants), stored(c.Files), stored(c.Bytes), stored(c.DeletedBytes),
+		u.Month, stored(u.Peak), n(u.Sent), n(u.Received)}
 }
 
 func unlessZero(n int64) string {
@@ -90,7 +92,8 @@ func newCustomerListCommand(a *program.Session) *cobra.Command {
 		Short: "list customers and their usage in a month",
 		Long: `Lists each customer's current storage, and their usage in one month (UTC): peak storage including
 deleted versions, and bytes sent and received. -o csv and -o json give exact numbers. Traffic from
-other gates on the same store can lag by a minute. With --upstream, only traffic is known.
+other gates on the same store can lag by a minute. With --upstream, only traffic is known, and
+the other numbers are empty, or null in JSON.
 
 Customers who joined after that month are omitted. The status is "left" if a customer moved away or
 closed their passport before that month. To determine that, the gate looks up every passport, at up
@@ -154,12 +157,12 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 		return writeCSV(a, csv)
 	}
 
-	return a.Show(all, func(w io.Writer) {
+	return a.Show(forJSON(all, customerForJSON), func(w io.Writer) {
 		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + month, "SENT", "RECEIVED"}}
 		for _, c := range all {
 			u := admin.UsageIn(c, month)
-			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, describeStatus(c)},
-				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
+			text = append(text, []string{string(c.Passport), c.Label, c.Plan, describeStatus(c), storedSize(c, c.Bytes),
+				storedSize(c, c.DeletedBytes), storedSize(c, u.Peak), program.ByteCount(u.Sent), program.ByteCount(u.Received)})
 		}
 		program.PrintTable(w, text)
 	})
@@ -176,13 +179,6 @@ func describeStatus(c gate.Customer) string {
 		return c.Status + word + date(last.From)
 	}
 	return c.Status
-}
-
-func byteCounts(sizes ...int64) (cells []string) {
-	for _, n := range sizes {
-		cells = append(cells, program.ByteCount(n))
-	}
-	return cells
 }
 
 func newCustomerShowCommand(a *program.Session) *cobra.Command {
@@ -209,13 +205,13 @@ func showCustomer(a *program.Session, c gate.Customer) error {
 	}
 	for _, u := range months {
 		csv = append(csv, customerCells(c, u))
-		text = append(text, append([]string{u.Month}, byteCounts(u.Peak, u.Sent, u.Received)...))
+		text = append(text, []string{u.Month, storedSize(c, u.Peak), program.ByteCount(u.Sent), program.ByteCount(u.Received)})
 	}
 
 	if a.Output == "csv" {
 		return writeCSV(a, csv)
 	}
-	return a.Show(c, func(w io.Writer) {
+	return a.Show(customerForJSON(c), func(w io.Writer) {
 		program.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
 			{"plan", c.Plan}, {"status", describeStatus(c)}, {"since", date(c.Since)},
 			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
@@ -226,6 +222,9 @@ func showCustomer(a *program.Session, c gate.Customer) error {
 }
 
 func describeData(c gate.Customer) string {
+	if c.Uncounted {
+		return fmt.Sprintf("places: %d, live grants: %d, files: not counted at an upstream", c.Places, c.Grants)
+	}
 	return fmt.Sprintf("places: %d, live grants: %d, files: %d with %s, deleted versions: %s", c.Places, c.Grants, c.Files,
 		program.ByteCount(c.Bytes), program.ByteCount(c.DeletedBytes))
 }
@@ -259,9 +258,6 @@ func confirmDeletion(ctx context.Context, a *program.Session, of gate.Customer, 
 	lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 	if of.Status == "" {
 		lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files may remain (%d found so far)", of.Passport, of.Files)}
-	}
-	if of.Places > 0 && of.Files == 0 {
-		lines = append(lines, "files at an upstream are not counted")
 	}
 
 	return (&cli.Prompt{Session: a}).Require(ctx, lines, question)

@@ -1,0 +1,56 @@
+package files
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file ends a move away from an upstream. Only the wallet knows what it has copied, so it names the files to delete. No
+// folder is deleted, since a server may do that recursively. A wrong listing can then leave a file behind, but cannot destroy it.
+
+// RemoveCopied deletes the named files of a place from the upstream.
+func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Place, names []string) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
+	if err != nil {
+		return err
+	}
+
+	var stored []string
+	for _, name := range names {
+		if err := vault.CheckName(name); err != nil {
+			return err
+		}
+		stored = append(stored, vault.StoredName(name))
+	}
+
+	// The folder may vanish with its last file, and verify must not take that for a lost disk.
+	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + p.Path}); err != nil {
+		return err
+	}
+	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
+}
+
+// CheckLeftovers looks for files in the folder of a place whose move ends. They are an error if the wallet believes that it has
+// copied all, and the place still exists. Otherwise they are logged.
+func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Place, copied vault.Copied) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
+	if err != nil {
+		return err
+	}
+
+	left, err := u.Vault.HasFiles(ctx, folder+"/")
+	if err != nil || !left {
+		return wrapUpstreamError(err)
+	}
+	if copied == vault.CopiedAll && p.Deleted == "" {
+		return grant.Errorf(vault.Precondition, "the old folder was kept, because it lists files that the move has not copied: "+
+			"repeat this step")
+	}
+
+	u.Trial.log.Warn("a move has left files at the upstream: they stay until the customer is erased",
+		"place", p.Path, "customer", rows.PassportAlias(p.Holder))
+	return nil
+}
