@@ -206,6 +206,14 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 	}
 }
 
+func TestJournalWithoutEntriesNeedsNoChoice(t *testing.T) {
+	f := newJournalFixture(t)
+	f.copy(firstGate, "")
+	f.choice.File = filepath.Join(f.output.Dir, "manual.backup")
+	f.expect()
+	f.expectWarning("is left out")
+}
+
 func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")

@@ -224,7 +224,7 @@ func (in *Input) copyPiece(ctx context.Context, w io.Writer, f File, length int6
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func (in *Input) openCopy(ctx context.Context, c JournalCopy) (versions []io.ReadCloser) {
 	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must still notice its loss
-		return []io.ReadCloser{io.NopCloser(strings.NewReader("dcann-revocations 1 " + c.ID + "\n"))}
+		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
 
 	for _, b := range c.branches {
