@@ -308,7 +308,7 @@ const hasMinus = ({ amount }) => amount?.sign === '-'
  */
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
-  const { columns, leftOut, kept, confirms, unused, shopPairing, conversion } = await chooseReading(
+  const { columns, leftOut, kept, confirms, hasBalance, unused, shopPairing, conversion } = await chooseReading(
     table,
     guess,
     origin,
@@ -372,6 +372,7 @@ async function entriesOf(table, guess, origin, tally) {
       text: cell('text'),
       account: cellOf(row, account),
       confirmed: confirms(row),
+      hasBalance: hasBalance(row),
       words: wordsOf(row),
     }
 

@@ -35,6 +35,7 @@ const minWorkPerScenario = 2000
  * @property {Set<Row>} kept the rows that count only because the holder says so
  * @property {number[]} unused the money columns that are not the amount
  * @property {(row: Row) => boolean} confirms whether a balance has confirmed a row
+ * @property {(row: Row) => boolean} hasBalance whether the running balance has confirmed it
  * @property {Pairing} [shopPairing] set if a currency column is the shop's, and not that of the amount
  * @property {Conversion} [conversion] set if foreign rows take their amount from another column
  */
@@ -93,6 +94,7 @@ export async function chooseReading(table, columns, origin, tally) {
     kept,
     unused,
     confirms,
+    hasBalance: (row) => confirms(row) && isFollowed(row),
     shopPairing,
     conversion: isConverted ? conversion : undefined,
   }

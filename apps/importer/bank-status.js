@@ -2,7 +2,7 @@
 import { readCurrency } from './amounts.js'
 import { isPartyOrTextHeading, isTextHeading, isUnwanted } from './bank-columns.js'
 import { cellOf, isBlank, wordId } from './bank-rows.js'
-import { columnNames, directionOf, isUnbooked, paymentType, readStatus, saysFailed } from './bank-words.js'
+import { columnNames, directionOf, isUnbooked, mayMeanFailure, paymentType, readStatus, saysFailed } from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
 import { addToGroup, most } from './lists.js'
@@ -146,8 +146,9 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
     const allGroups = groupByWord(rows, column)
     const groups = [...allGroups].filter(([word]) => isFilled(word))
     const hasRoleHeading = isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name)
-    const isMarkingNote = isTextHeading(name) && marksSomeRows(allGroups)
-    const hasOtherRole = (column === textColumn || (hasRoleHeading && !hasStatusHeading)) && !isMarkingNote
+    const marksFailures =
+      isTextHeading(name) && marksSomeRows(allGroups) && groups.some(([word]) => mayMeanFailure(word))
+    const hasOtherRole = (column === textColumn || (hasRoleHeading && !hasStatusHeading)) && !marksFailures
     const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
     if (hasOtherRole || hasStatus || !mayBeStatus) {
       // This is probably not the status column, so ask only about words known to mean pending or failed.

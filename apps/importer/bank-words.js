@@ -65,6 +65,20 @@ const unpaidWords = oneOf('bounced|dishonou?red|unpaid|not paid|void(ed)?|geplat
  */
 export const saysFailed = (text) => readStatus(text) === 'cancelled' || unpaidWords.test(plainName(text))
 
+const failureStems = new RegExp(
+  [
+    'return|revers|reject|declin|fail|cancel|bounce|refus|denied|unpaid|insufficient|charge ?back|\\bnsf\\b|\\bvoid|stopped',
+    'ruck(lauf|last|buch|gabe)|storn|retour|abgelehnt|fehlgeschl|deckung|rejet|impay|annul|anul',
+    'devuel|devol|rechaz|estorn|respint|rifiut|insolut|terug|geweiger|zwrot|odrzuc|retur|возврат|отказ',
+  ].join('|'),
+)
+
+/**
+ * Whether a note has a word that can mean a failed payment. Other notes, such as "birthday", are the holder's own.
+ * @param {string} text
+ */
+export const mayMeanFailure = (text) => saysFailed(text) || failureStems.test(plainName(text))
+
 const debitWords = oneOf(
   'belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing',
 )

@@ -35,6 +35,7 @@ import { withoutNumbers } from './words.js'
  * @property {string} [reference] the bank's own id of the transaction
  * @property {boolean} [out] whether money leaves, where the file's sign does not apply
  * @property {boolean} [confirmed] by a balance
+ * @property {boolean} [hasBalance] its row has a running balance that agrees
  * @property {{payee?: string, payer?: string, text?: string, spare?: string}} [words] replace those above in the record,
  *   but not in its id. `spare` is the text of a record that would have no words
  */

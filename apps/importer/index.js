@@ -134,7 +134,7 @@ export { limits, Refusal }
  * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25".
  *   With a currency behind it, the amount counts, but not in that currency
  * @property {string[]} marks of the rows of each file's first and last day, to be kept for Stored.marks
- * @property {Set<string>} continuedDays the days whose payments come on top of the stored ones, by the holder's answer
+ * @property {Set<string>} continuedDays the days whose payments come on top of the stored ones
  * @property {string[][]} idsByFile the ids of each file's transactions that have no reference from the bank
  * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form

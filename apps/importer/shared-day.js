@@ -66,15 +66,21 @@ export async function settleSharedDays(payments, source, tally) {
 
     const innerIds = innerDay ? await idsOn(innerDay, source, tally) : new Set()
     const overlapsFurther = paymentsOn(innerDay).some(({ record }) => innerIds.has(record.id))
-    if (overlapsFurther || (await repeatsDay(own, earlierIds, source, tally))) continue
+    const earlierMarks = await marksOn(day, source, tally)
+    if (overlapsFurther || repeatsDay(own, earlierIds, earlierMarks, tally)) continue
 
-    // An answer holds only for these earlier records, so a second import of the file cannot add its payments again.
-    const marks = own.map((payment) => markOf(payment, tally))
-    const id = `day:${day}-${digest([...earlierIds, ...marks].sort().join()).slice(-3)}`
-    const answer = tally.addDoubt({ ...entryDoubt('day', equal.entry, ['payment', 'repeat']), id })
-    if (answer !== 'payment') continue
+    const repeats = repeatsByBalance(own, earlierIds, earlierMarks, tally)
+    if (repeats.length === 0) {
+      // An answer holds only for these earlier records, so a second import of the file cannot add its payments again.
+      const marks = own.map((payment) => markOf(payment, tally))
+      const id = `day:${day}-${digest([...earlierIds, ...marks].sort().join()).slice(-3)}`
+      const answer = tally.addDoubt({ ...entryDoubt('day', equal.entry, ['payment', 'repeat']), id })
+      if (answer !== 'payment') continue
+    }
 
-    numberAfter(earlierIds, own)
+    const added = own.filter((payment) => !repeats.includes(payment))
+    numberAfter(new Set(), repeats)
+    numberAfter(earlierIds, added)
     tally.continuedDays.add(day)
   }
 
@@ -103,18 +109,44 @@ async function idsOn(day, source, { run, records, spans, files }) {
 }
 
 /**
- * Whether a file has all that earlier exports had of a day.
- * @param {Payment[]} own the file's payments of that day
- * @param {Set<string>} earlierIds
+ * The marks that earlier exports of this layout have left for a day.
+ * @param {string} day
  * @param {string} source
  * @param {Tally} tally
  */
-async function repeatsDay(own, earlierIds, source, tally) {
+async function marksOn(day, source, tally) {
+  const prefix = markPrefix(day, tally)
+  const allMarks = [...((await tally.run.stored?.marks(source)) ?? []), ...tally.marks]
+  return allMarks.filter((mark) => mark.startsWith(prefix))
+}
+
+/**
+ * The payments that a file repeats, if it overlaps the earlier exports within the day. Running balances tell equal
+ * payments apart, so the file's other payments are then new. It is empty if that cannot be shown.
+ * @param {Payment[]} own the file's payments of that day
+ * @param {Set<string>} earlierIds
+ * @param {string[]} earlierMarks
+ * @param {Tally} tally
+ */
+function repeatsByBalance(own, earlierIds, earlierMarks, tally) {
+  const marks = new Set(earlierMarks)
+  const hasEveryMark = marks.size >= earlierIds.size
+  const ownDiffer = new Set(own.map((payment) => markOf(payment, tally))).size === own.length
+  if (!hasEveryMark || !ownDiffer || !own.every(({ entry }) => entry.hasBalance)) return []
+
+  return own.filter((payment) => marks.has(markOf(payment, tally)) && earlierIds.has(idParts(payment.record.id).hash))
+}
+
+/**
+ * Whether a file has all that earlier exports had of a day.
+ * @param {Payment[]} own the file's payments of that day
+ * @param {Set<string>} earlierIds
+ * @param {string[]} earlierMarks
+ * @param {Tally} tally
+ */
+function repeatsDay(own, earlierIds, earlierMarks, tally) {
   const ids = new Set(own.map(({ record }) => record.id))
   const lacking = [...earlierIds].filter((id) => !ids.has(id))
-  const prefix = markPrefix(own[0].record.bookingDate, tally)
-  const allMarks = [...((await tally.run.stored?.marks(source)) ?? []), ...tally.marks]
-  const earlierMarks = allMarks.filter((mark) => mark.startsWith(prefix))
 
   if (earlierMarks.length === 0) {
     // Several payments that all recur are a repeat. Of a lone one, only a mark could tell.
@@ -142,7 +174,11 @@ function numberAfter(earlierIds, payments) {
   }
 
   for (const { entry, record } of payments) {
-    const { hash, number } = idParts(record.id)
-    if (!entry.reference) record.id = numberedId(hash, number + (highest.get(hash) ?? 0))
+    if (entry.reference) continue
+
+    const { hash } = idParts(record.id)
+    const number = (highest.get(hash) ?? 0) + 1
+    highest.set(hash, number)
+    record.id = numberedId(hash, number)
   }
 }

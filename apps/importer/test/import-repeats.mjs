@@ -93,6 +93,33 @@ test('equal payments of two exports that meet on a day get the ids of one whole 
   }
 })
 
+test('the balances decide which equal payments an export that starts within a day repeats', async () => {
+  const night = '5005,2026-03-03,Kiosk,-3.10,990.70'
+  const lastRent = rent.replace('593.80', '590.70')
+  const { ids } = await accountWith(table(salary, morning, evening, night, lastRent))
+  const exports = [table(salary, morning, evening), table(evening, night, lastRent)]
+
+  for (const [first, second] of [exports, exports.toReversed()]) {
+    const account = await accountWith(first)
+    const { alike, lacking } = await account.store(second)
+    assert.deepEqual({ ids: account.ids, alike, lacking }, { ids, alike: 0, lacking: [] })
+    for (const again of exports) assert.equal((await account.store(again)).fresh, 0)
+  }
+  assert.deepEqual((await accountWith(exports)).ids, ids)
+})
+
+test('row numbers that each export begins anew decide nothing, although its totals agree', async () => {
+  const numbered = (opening, closing, count) =>
+    [
+      'No,Date,Text,Amount',
+      `,2026-03-03,Opening balance,${opening}`,
+      ...Array.from({ length: count }, (_, i) => `${i + 1},2026-03-03,Bus,-3.00`),
+      `,2026-03-03,Closing balance,${closing}`,
+    ].join('\n')
+  const account = await accountWith(numbered('100.00', '94.00', 2))
+  assert.equal((await account.storeWith('payment', numbered('94.00', '91.00', 1))).fresh, 1)
+})
+
 test('a payment with other words in two exports is suspected, also if they are imported together', async () => {
   const plain = (...rows) => ['Date,Description,Amount', ...rows].join('\n')
   const first = plain('2026-03-02,Salary,900.00', '2026-03-03,Bus,-2.50', '2026-03-03,Bus,-2.50')

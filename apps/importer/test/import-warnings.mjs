@@ -218,7 +218,7 @@ test('a cell that says that a payment has failed is asked about under any headin
   }
 })
 
-test('an unknown word that marks a few rows is asked about, also as a note', async () => {
+test('a word that can mean a failure is asked about if it marks a few rows, also as a note', async () => {
   for (const heading of ['Notes', 'Comment', 'Other']) {
     for (const word of ['Returned', 'NSF', 'Rückläufer']) {
       const rows = ['2026-10-15,Inn,-18.00,', '2026-10-16,Cab,-9.00,', `2026-10-17,City Gym,-45.00,${word}`]
@@ -227,6 +227,14 @@ test('an unknown word that marks a few rows is asked about, also as a note', asy
       assert.equal((await readWithChoice(lines, 'unbooked')).records.length, 2)
       assert.equal((await readWithChoice(lines, 'booked')).records.length, 3)
     }
+  }
+})
+
+test('a note that cannot mean a failure gets no question', async () => {
+  for (const word of ['birthday', 'Geschenk für Oma']) {
+    const rows = ['2026-10-15,Inn,-18.00,', '2026-10-16,Cab,-9.00,', `2026-10-17,Florist,-45.00,${word}`]
+    const { records, doubts } = await read(['Date,Merchant,Amount,Notes', ...rows])
+    assert.deepEqual({ count: records.length, doubts }, { count: 3, doubts: [] })
   }
 })
 
