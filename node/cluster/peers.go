@@ -132,7 +132,7 @@ func (c *Cluster) addOutages(overview *wire.Overview) {
 }
 
 // Profiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
-// do not answer, or whose release has no profile.
+// do not answer.
 func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.Profile {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.LeaderWait)
 	defer cancel()
