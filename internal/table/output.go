@@ -221,7 +221,7 @@ func (o *Output) Close(whole bool) (err error) {
 // copyInPlace delivers the results to a path that no rename can replace: a single file that is mounted into a container.
 // If that fails, the results stay for the next run.
 func (o *Output) copyInPlace() error {
-	results, err := os.Open(o.file.Name())
+	results, err := hostfs.Open(o.file.Name())
 	if err != nil {
 		return err
 	}

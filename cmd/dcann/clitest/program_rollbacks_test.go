@@ -74,9 +74,10 @@ func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
 	for _, job := range []string{"--keep 1", "--changes"} {
 		c := newRealCountry(t)
 		s := c.node
+		s.addSetting("backup-recipients: none")
 		dir := t.TempDir()
 		backUp := func(flags string) commandResult {
-			return c.resultOf("backup --config %s --dir %s --min-free 0 --recipient none %s", s.config, dir, flags)
+			return c.resultOf("backup --config %s --dir %s --min-free 0 %s", s.config, dir, flags)
 		}
 		id := c.runLine("passport create --rotation ./owner.pem")
 		c.runLine("--retry 1m prove %s", id)

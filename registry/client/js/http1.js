@@ -8,13 +8,13 @@
  */
 export function fetchHTTP1(address, init) {
   void Response // Node.js makes the dispatcher when it loads the classes of fetch
-  const global = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.2'))
-  if (!global) return fetch(address, init)
+  const shared = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.2'))
+  if (!shared) return fetch(address, init)
 
   const dispatcher = {
-    isMockActive: global.isMockActive,
+    isMockActive: shared.isMockActive,
     dispatch: (/** @type {object} */ request, /** @type {object} */ handler) =>
-      global.dispatch({ ...request, allowH2: false }, handler),
+      shared.dispatch({ ...request, allowH2: false }, handler),
   }
   return fetch(address, /** @type {RequestInit} */ ({ ...init, dispatcher }))
 }

@@ -76,7 +76,6 @@ func TestStatusCheckAndVoters(t *testing.T) {
 	}{
 		"healthy":       {func(*wire.Overview) {}, program.ExitOK, 2},
 		"warning":       {func(o *wire.Overview) { o.Warnings[0] = "stale" }, program.ExitRefused, 2},
-		"reworded":      {func(o *wire.Overview) { o.Warnings[0], o.NoWitness = "alone", "alone" }, program.ExitOK, 2},
 		"unhealthy":     {func(o *wire.Overview) { o.Nodes[1].Healthy = false }, program.ExitRefused, 2},
 		"differs":       {func(o *wire.Overview) { o.Nodes[1].Differs = true }, program.ExitRefused, 2},
 		"unreachable":   {func(o *wire.Overview) { o.Nodes[2].Unreachable = "refused" }, program.ExitRefused, 2},
@@ -85,7 +84,7 @@ func TestStatusCheckAndVoters(t *testing.T) {
 		"silent leader": {func(o *wire.Overview) { o.Node = "n2" }, program.ExitUnavailable, 0},
 		"removed":       {func(o *wire.Overview) { o.Removed = true }, program.ExitUnavailable, 0},
 	} {
-		o := wire.Overview{Node: "n1", Leader: "n1", Warnings: []string{"no witness is configured"}, Notes: []string{"a note"}}
+		o := wire.Overview{Node: "n1", Leader: "n1", Warnings: []string{"alone"}, NoWitness: "alone", Notes: []string{"a note"}}
 		o.Nodes = []wire.NodeStatus{
 			{Name: "n1", Voter: true, Healthy: true},
 			{Name: "n2", Voter: true, Healthy: true},
