@@ -65,7 +65,17 @@ func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 	stream.Expected.Condition = Good
 	return Source{
 		Open:   func() (Stream, error) { return stream, nil },
-		Report: func() error { return errors.New("an older server has no such route") },
+		Report: func() error { return errors.New("the server has stopped meanwhile") },
+	}
+}
+
+// recordFiles gives a source the manifest of a node.
+func recordFiles(from *ChangeSource) {
+	sizes := lastbackup.Sizes{}
+	from.Manifest = func() (lastbackup.Sizes, error) { return sizes, nil }
+	from.Full.Record = func(name string, size int64) error {
+		sizes[name] = append(sizes[name], size)
+		return nil
 	}
 }
 

@@ -22,7 +22,6 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/dcann/dcann/apps/storage/storagetest"
-	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/s3"
 )
 
@@ -198,7 +197,8 @@ func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 		})
 	}
 
-	node := ChangeSource{Series: "a", Timeline: ownTimeline.ID, Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
+	node := ChangeSource{Series: "a", Timeline: ownTimeline.ID}
+	recordFiles(&node)
 	node.Open = func(previous Range) (ChangeStream, error) {
 		return changesOf(Range{After: previous.Last, Last: previous.Last + 1}), nil
 	}
@@ -210,8 +210,10 @@ func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 		}
 	}
 
-	check(t, f.save(source(1, func() {})))
-	check(t, f.save(source(2*minPartSize, func() { saveChanges("1-2") })))
+	for _, full := range []Source{source(1, func() {}), source(2*minPartSize, func() { saveChanges("1-2") })} {
+		full.Record = node.Full.Record
+		check(t, f.save(full))
+	}
 
 	f.requests.Store(0)
 	saveChanges("2-3")

@@ -24,7 +24,7 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 			return writeRows(w)
 		})
 
-		from.Manifest = func() (lastbackup.Sizes, error) { return nil, nil }
+		recordFiles(&from)
 		from.Open = func(previous Range) (ChangeStream, error) {
 			last := 1 + uint64(time.Since(began)/time.Second)
 			if last > previous.Last+100 {

@@ -35,6 +35,8 @@ type GateOptions struct {
 	Migrating bool // the backup is complete, and needs no stored journal
 	NoChanges bool // read only the named backup and Replay
 
+	Rehearsing bool // this is a test restore
+
 	// Where the customers' files are. The default is the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
 }
@@ -142,10 +144,8 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 		return err
 	}
 
-	served := func(t Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
-	if slices.ContainsFunc(plan.Earlier, served) && !served(plan.Timeline) {
-		return Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's",
-			append(plan.Earlier, plan.Timeline))
+	if err := p.checkIsOwn(plan); err != nil {
+		return err
 	}
 
 	b := p.bestBackup(plan.Backups)
@@ -153,6 +153,23 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	p.Outline = plan.Outline(ch.Env, b, time.Time{})
 	plan.Catalog = p.withFurtherPieces(ctx, plan.Catalog)
 	return ch.addJournals(plan, b, &p.sources)
+}
+
+// checkIsOwn refuses the latest of several timelines if it may be that of a drill, which ran while the gate was down.
+func (p *GatePlan) checkIsOwn(plan Plan) error {
+	served := func(t Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
+	all := append(plan.Earlier, plan.Timeline)
+	changesNothing := p.gate.Rehearsing || p.choice.PlanOnly
+
+	switch {
+	case len(plan.Earlier) == 0 || served(plan.Timeline):
+		return nil
+	case slices.ContainsFunc(plan.Earlier, served):
+		return Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's", all)
+	case len(p.gate.Served) == 0 && !changesNothing:
+		return Ambiguous("without the gate's journal, nothing shows whether the latest timeline served your customers, or is a drill's", all)
+	}
+	return nil
 }
 
 // withFurtherPieces adds the journals in the gate's backup-dir and beside each plain copy to c. Without them, a backup

@@ -234,9 +234,15 @@ func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
 	f.backUp(firstGate, "1")
 	f.backUp(laterGate, "9")
 
-	if _, err := f.plan(GateOptions{Served: []string{firstGate.Timeline}}); err == nil || !strings.Contains(err.Error(), "--timeline") {
-		t.Errorf("got %v, want a refusal that names --timeline", err)
+	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil: the machine is lost
+		if _, err := f.plan(GateOptions{Served: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
+			t.Errorf("having served %q: got %v, want a refusal that names --timeline", served, err)
+		}
 	}
+
+	// The weekly test restore has no journal, and nobody to ask.
+	_, err := f.plan(GateOptions{Rehearsing: true})
+	check(t, err)
 
 	// A restored gate has no backup at first.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {

@@ -103,7 +103,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	data := o.settings.Service.Data
 	stores := &o.role.stores
 	o.plan, err = o.PlanGate(ctx, backups.GateOptions{Provider: providerIn(o.settings), Replay: o.replay, Accepted: o.accepted,
-		Served: servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges,
+		Served: servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, Rehearsing: o.Rehearsing,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
 	defer o.plan.Close()
 	if err != nil || o.PlanOnly {
