@@ -6,6 +6,7 @@ from authlib.integrations.flask_client import OAuth  # type: ignore[import]
 from flask import Flask, redirect, session
 from flask.typing import ResponseReturnValue
 
+env["no_proxy"] = "localhost,127.0.0.1,::1," + env.get("no_proxy", env.get("NO_PROXY", ""))  # keeps the secret from a proxy
 app = Flask(__name__)
 app.secret_key = urandom(32)
 cursor = ""
