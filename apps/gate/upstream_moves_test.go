@@ -93,6 +93,19 @@ func TestMoveEndsOnlyIfNoListedFileIsLeft(t *testing.T) {
 }
 
 // The journal must bring back the reservation too.
+func TestUnassigningDoesNotReleaseLeftovers(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
+		s := newJournalScene(t, upstreamOf(t, server))
+		server.with(func() { server.files["/"+s.path+"/.hidden"] = "x" })
+		must(s.moveAway())
+
+		s.errorIs(s.vault.Gate.UnassignPlace(t.Context(), s.path), vault.Conflict)
+		_, err := s.vault.Gate.AddPlace(t.Context(), s.Passport().ID, "purchases", s.path)
+		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
+	})
+}
+
 func TestLeftoversStayReservedAfterRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}

@@ -91,9 +91,12 @@ func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error)
 	}), err
 }
 
-// HasFiles reports whether a folder or one of its subfolders lists a file. A subfolder that cannot be listed counts as a file.
+// maxSearched is how many folders HasFiles lists, so that it ends within a wallet's request.
+const maxSearched = 8
+
+// HasFiles reports whether a folder or one of its first subfolders lists a file. A subfolder that cannot be listed counts as a file.
 func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {
-	for i, folders := 0, []string{""}; i < len(folders); i++ {
+	for i, folders := 0, []string{""}; i < min(len(folders), maxSearched); i++ {
 		items, err := v.ListBelow(ctx, dir, folders[i])
 		if errors.Is(err, ErrLostFolder) {
 			return true, nil

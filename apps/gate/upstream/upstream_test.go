@@ -317,3 +317,22 @@ func FuzzListing(f *testing.F) {
 		}
 	})
 }
+
+// A move leaves each of its folders empty.
+func TestSearchForLeftoversIsBounded(t *testing.T) {
+	var requests atomic.Int64
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		w.WriteHeader(http.StatusMultiStatus)
+		fmt.Fprint(w, `<multistatus xmlns="DAV:">`)
+		for _, name := range []string{"", "a/", "b/"} {
+			fmt.Fprintf(w, "<response><href>%s%s</href><propstat><prop><resourcetype><collection/></resourcetype></prop>"+
+				"<status>HTTP/1.1 200 OK</status></propstat></response>", r.URL.Path, name)
+		}
+		fmt.Fprint(w, "</multistatus>")
+	})+"/", Options{})
+
+	if found, err := v.HasFiles(t.Context(), "s/"); found || err != nil || requests.Load() != maxSearched {
+		t.Errorf("got %t and %v after %d requests, want no file after %d", found, err, requests.Load(), maxSearched)
+	}
+}

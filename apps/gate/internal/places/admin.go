@@ -148,14 +148,13 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 			return nil
 		}
 
-		if t.FolderInUse(folder) {
-			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
-				folder)
-		}
-
 		if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
 			return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
 				`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
+		}
+		if t.FolderInUse(folder) {
+			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
+				folder)
 		}
 		t.ForgetRemains(passport, folder)
 
@@ -223,6 +222,17 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 		return err
 	}
 
+	err = ps.Store.View(ctx, func(t *rows.Txn) error {
+		if !t.IsLeftByMove(p) {
+			return nil
+		}
+		return grant.Errorf(vault.Conflict, "the holder has moved away, and %s may still have some of their files, which nobody else "+
+			`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, t.Folder(p.Path))
+	})
+	if err != nil {
+		return err
+	}
+
 	for done := false; !done; {
 		done, err = ps.tryRemove(ctx, p, journal.ByProvider)
 		if errors.Is(err, grants.ErrUndecided) {
@@ -240,6 +250,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 			if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
 				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
 			}
+
 
 			t.ForgetRemains(p.Holder, t.Folder(p.Path))
 			done = ps.Trash.DropPlace(t, current)
