@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-var legalForms = strings.Fields("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd " +
-	"nv ohg oy plc sa sarl sas se sl spa srl sro ug")
+var legalForms = strings.Split("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd "+
+	"nv ohg oy plc sa sarl sas se sl spa srl sro ug", " ")
 
 // WithoutLegalForm returns the words of a name without those at its end, such as "ltd", that people often leave out. The words
 // must be folded, and have no full stops.
