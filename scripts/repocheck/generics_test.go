@@ -1,0 +1,20 @@
+package repocheck
+
+import (
+	"go/ast"
+	"testing"
+)
+
+// Go compiles all of otter again in each package that can reach its Cache, even through a private field.
+func TestNoPackageNamesOttersCacheType(t *testing.T) {
+	t.Parallel()
+	inspectSource(t, []string{"apps", "cmd", "federation", "internal", "node", "registry", "resolver"}, func(file string, n ast.Node) {
+		selector, ok := n.(*ast.SelectorExpr)
+		if !ok {
+			return
+		}
+		if pkg, _ := selector.X.(*ast.Ident); pkg.String() == "otter" && selector.Sel.Name == "Cache" {
+			t.Errorf("%s names otter.Cache: use bounded.Cache, which keeps the build short", file)
+		}
+	})
+}
