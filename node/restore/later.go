@@ -28,8 +28,8 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	if r.File != "" && !continues {
 		take = "name " + r.BackupDir + " in place of this backup"
 	}
-	advice := fmt.Sprintf("backup-dir has later changes, such as %s. To restore them too, %s, and give every voter the same files. "+
-		"To lose them, add --ignore-backup-dir", later, take)
+	advice := fmt.Sprintf("backup-dir has later changes, such as %s. To restore them too, %s. Every voter needs the same files, "+
+		"so first collect those of all voters, and reset any that you have restored. To lose them, add --ignore-backup-dir", later, take)
 
 	if r.PlanOnly || r.Trust.Test {
 		r.Say("WARNING: %s", advice)

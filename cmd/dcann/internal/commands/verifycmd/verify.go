@@ -202,7 +202,8 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 	if err != nil {
 		if signer := unlistedSigner(b, trust.Trust, err); signer != "" {
 			return verified{}, fmt.Errorf("%w. The proof names %s, which %s does not list. If that key was retired after you "+
-				"saved the proof, give --trust the trust file of that day", err, signer, trust.From)
+				"saved the proof, give --trust the trust file of that day. For a new proof, get the current trust file",
+				err, signer, trust.From)
 		}
 		if now.Sub(sealed) > proof.MaxAge {
 			err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
