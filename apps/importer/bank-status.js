@@ -2,7 +2,15 @@
 import { readCurrency } from './amounts.js'
 import { isPartyOrTextHeading, isTextHeading, isUnwanted } from './bank-columns.js'
 import { cellOf, isBlank, wordId } from './bank-rows.js'
-import { columnNames, directionOf, isUnbooked, mayMeanFailure, paymentType, readStatus, saysFailed } from './bank-words.js'
+import {
+  columnNames,
+  directionOf,
+  isUnbooked,
+  mayMeanFailure,
+  paymentType,
+  readStatus,
+  saysFailed,
+} from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
 import { addToGroup, most } from './lists.js'

@@ -255,7 +255,10 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 	f.replay = nil
 
 	f.backUp(laterGate, "23")
+	f.expectRefusal("--timeline")
+	f.choice.Timeline = laterGate.Timeline
 	f.expect("later 00:04 23")
+	f.choice.Timeline = ""
 	f.choice.Until = f.now.Add(-3 * time.Minute)
 	f.expectRefusal("--replay")
 
@@ -328,6 +331,7 @@ func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
 	f.expectWarning("--replay " + shellQuote(lost))
 
 	f.replay = []string{lost}
+	f.choice.Timeline = behind.Timeline
 	f.expect("first 00:02 13", "first 00:02 12")
 }
 

@@ -84,7 +84,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectExit(program.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
 
 	// With a rotation key, a new device can list and remove it.
-	h.expectStdoutMatches(`\npurchases +Vault One +granted .* private$`, h.onNewDevice("strand", "list", "--key", h.file("safe"), h.id)...)
+	h.expectStdoutMatches(`\npurchases +Vault One +granted`, h.onNewDevice("strand", "list", "--key", h.file("safe"), h.id)...)
 
 	var shown struct {
 		ID      string

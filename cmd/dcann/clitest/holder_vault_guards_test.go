@@ -74,3 +74,11 @@ func TestErasedCustomerIsToldOfErasure(t *testing.T) {
 		p.expectExit(program.ExitRefused, "may have erased your account", "vault", "get", "purchases/2026.json")
 	})
 }
+
+func TestStrandListCallsWorkingPrivateStrandPrivate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		alice, _ := d.addHolder(d.addVault("First"))
+		alice.expectStdoutMatches(`\npurchases .* private$`, "strand", "list")
+	})
+}

@@ -341,10 +341,14 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	for _, backup := range []string{own, dated, elsewhere, alone} {
+	// The name of the operator's own backup has no timeline, and the gate's record of it is lost.
+	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
+	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
+
+	for _, source := range [][]string{{own, "--timeline", timeline}, {dated}, {elsewhere}, {alone}} {
 		g.check(os.RemoveAll(g.file("data")))
-		g.expectGate(program.ExitOK, "--accept-journal-copy", "restore", "--plan", backup)
-		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", backup)
+		g.expectGate(program.ExitOK, "--accept-journal-copy", append([]string{"restore", "--plan"}, source...)...)
+		g.expectGate(program.ExitOK, "later revocations replayed: 1", append([]string{"restore"}, source...)...)
 	}
 
 	// The disaster has taken the bucket too.
