@@ -8,22 +8,22 @@ import (
 	"github.com/dcann/dcann/internal/owner"
 )
 
-// inheritAccess gives the draft the owner, group and mode of its target, if that exists, so that its readers keep their access.
+// inheritAccess gives the draft the owner, group and mode of the file at path, if that exists, so that its readers keep their access.
 // It does as much as this user and the file system allow, and never opens the file to another group.
-func (d *Draft) inheritAccess(stat func(string) (fs.FileInfo, error)) {
-	old, err := stat(d.target)
+func (d *Draft) inheritAccess(path string) {
+	old, err := os.Stat(path)
 	if err != nil || !old.Mode().IsRegular() {
 		return
 	}
 
 	// In a directory such as /tmp, anybody could have made the target, in order to read what root writes there.
-	dir, err := stat(filepath.Dir(d.target))
+	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil || dir.Mode()&fs.ModeSticky != 0 && owner.Of(old) != os.Geteuid() && owner.Of(old) != owner.Of(dir) {
 		return
 	}
 
 	mode := old.Mode().Perm()
-	if !owner.Inherit(d.file, old) {
+	if !owner.Inherit(d.file, old) || copyACL(d.file, path) != nil {
 		mode &^= 0o070
 	}
 	_ = d.file.Chmod(mode) // some file systems have no modes

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/dcann/dcann/internal/hostfs"
@@ -35,7 +36,7 @@ func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 	_, unread := io.Copy(d, content)
 	var unsynced error
 	if existing == Replace {
-		d.inheritAccess(f.Stat)
+		d.inheritAccess(filepath.Join(f.Name(), name))
 		unsynced = file.Sync()
 	}
 

@@ -82,7 +82,7 @@ func (d *Draft) Discard() {
 
 // Commit syncs, closes and checks the draft, and gives it its name. With Keep or SetAside, it returns the name with the time.
 func (d *Draft) Commit(check Check) (dated string, _ error) {
-	d.inheritAccess(os.Stat)
+	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
 	if err != nil {

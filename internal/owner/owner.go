@@ -68,17 +68,27 @@ func Inherit(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUse reports whether dir exists for this user, or this user could create it.
+// CanUse reports whether dir exists for this user, or this user could create it. It is also true if dir is hidden from this user
+// below a directory of their own, since it may have their files.
 func CanUse(dir string) bool {
+	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
-		_, err := os.Stat(path)
+		info, err := os.Stat(path)
 		switch {
-		case err == nil:
+		case err == nil && !hidden:
 			return path == dir || isWritable(path)
-		case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.ENOTDIR):
+		case err == nil && Of(info) == os.Geteuid():
+			return true
+		case errors.Is(err, fs.ErrPermission):
+			hidden = true
+		case errors.Is(err, syscall.ENOTDIR):
 			return false
-		case !errors.Is(err, fs.ErrNotExist), path == filepath.Dir(path):
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return true // the first use reports the fault
+		}
+
+		if path == filepath.Dir(path) {
+			return false
 		}
 	}
 }
