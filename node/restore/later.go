@@ -19,7 +19,12 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
 		return nil
 	}
-	later, continues := r.findLater(given, r.ListBackupDir(ctx, listed).Of(given.Owner+"-"))
+	stored := r.ListBackupDir(ctx, listed)
+	if r.File != "" && r.BackupDir == backups.Parent(r.File) { // ListBackupDir leaves that directory out
+		stored = r.listBeside(ctx)
+	}
+
+	later, continues := r.findLater(given, stored.Of(given.Owner+"-"))
 	if later == "" {
 		return nil
 	}

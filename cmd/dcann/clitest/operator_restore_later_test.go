@@ -69,6 +69,10 @@ func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
 			restore(backupDir, named).expect(program.ExitRefused, "name "+backupDir+" in place of this backup")
 		}
 
+		bothFull := n.dirWith(full, lastFull)
+		restore(bothFull, filepath.Join(bothFull, filepath.Base(full))).expect(program.ExitRefused, filepath.Base(lastFull))
+		restore(bothFull, filepath.Join(bothFull, filepath.Base(lastFull))).expect(program.ExitOK, "!later changes")
+
 		// Nothing is lost here, or the operator has chosen already.
 		restore(withChanges, copies, "--plan").expect(program.ExitOK, "WARNING: backup-dir has later changes")
 		restore(withChanges, copies, "--rehearse", t.TempDir()).expect(program.ExitOK, "WARNING: backup-dir has later changes")
