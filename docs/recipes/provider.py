@@ -26,8 +26,8 @@ def require_p256(key: object, file: str) -> None:
 
 registry = os.environ["DCANN_REGISTRY"].split(",")[0].strip().rstrip("/")  # any node accepts writes
 is_local = urlsplit(registry).hostname in ("localhost", "127.0.0.1", "::1")
-if is_local:
-    os.environ["no_proxy"] = "*"  # requests would use http_proxy even for this host
+# requests would use http_proxy even for this host.
+os.environ["no_proxy"] = "localhost,127.0.0.1,::1," + os.environ.get("no_proxy", os.environ.get("NO_PROXY", ""))
 command, key_file, *args = sys.argv[1:]
 private_key = serialization.load_pem_private_key(Path(key_file).read_bytes(), password=None)
 require_p256(private_key, key_file)

@@ -251,7 +251,6 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
 			}
 
-
 			t.ForgetRemains(p.Holder, t.Folder(p.Path))
 			done = ps.Trash.DropPlace(t, current)
 			if done {

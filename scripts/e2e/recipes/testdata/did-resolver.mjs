@@ -93,5 +93,15 @@ for (const file of loaded) {
   for (const [, path] of source.matchAll(/from '(\.[^']+)'/g)) loaded.add(new URL(path, file).href)
 }
 const names = [...loaded].map((file) => file.split('/').at(-1)).sort()
-const own = ['bytes.js', 'history.js', 'http1.js', 'jws.js', 'keys.js', 'outcome.js', 'registry.js', 'resolver.js', 'strands.js']
+const own = [
+  'bytes.js',
+  'history.js',
+  'http1.js',
+  'jws.js',
+  'keys.js',
+  'outcome.js',
+  'registry.js',
+  'resolver.js',
+  'strands.js',
+]
 assert.deepEqual(names, [...own, 'scure-base.min.js'].sort())
