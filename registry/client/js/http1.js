@@ -4,7 +4,8 @@
 /**
  * fetch, which in Node.js speaks only HTTP/1.1. It still uses the global dispatcher, with its proxy and mocks.
  *
- * @type {typeof fetch}
+ * @param {RequestInfo | URL} address
+ * @param {RequestInit} [init]
  */
 export function fetchHTTP1(address, init) {
   void Response // Node.js makes the dispatcher when it loads the classes of fetch
