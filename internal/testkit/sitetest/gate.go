@@ -55,7 +55,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 		s.Run("vault put purchases %s", name)
 	}
 
-	s.Run("vault rm purchases/deleted")
+	s.Run("vault rm --yes purchases/deleted")
 	for _, file := range []string{"second.grant", "first.grant"} {
 		link := s.Run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.Shop)
 		back := s.Run("grant approve --yes %s", link)
