@@ -187,7 +187,7 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 				}
 
 				plan, err := f.choice.PlanGate(t.Context(), gate)
-				defer plan.Close()
+				t.Cleanup(plan.Close)
 				if test.want == refused {
 					if err == nil || !strings.Contains(err.Error(), "--timeline") || !strings.Contains(err.Error(), "--no-changes") {
 						t.Errorf("got %v, want a refusal that names --timeline and --no-changes", err)

@@ -59,7 +59,7 @@ func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
 // Keys are sealed with a passphrase. A file that is encrypted to an age key is the user's own data.
 func TestOnlyAgeFileWithPassphraseCountsAsKey(t *testing.T) {
 	t.Parallel()
-	identity, keyErr := age.GenerateX25519Identity()
+	identity, keyErr := age.GenerateHybridIdentity()
 	passphrase, err := age.NewScryptRecipient("secret")
 	if err := errors.Join(keyErr, err); err != nil {
 		t.Fatal(err)
