@@ -39,10 +39,12 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	g.Shop = s.NewShop()
 	s.Run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 
-	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
-		g.Vault, address)
+	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --http %s --min-free 1MiB", g.Vault, address)
 	for _, flag := range flags {
 		g.Line += " " + flag
+	}
+	if !strings.Contains(g.Line, "--revocations") {
+		g.Line += " --revocations revocations"
 	}
 
 	g.Readyz = "http://" + address + "/dcann/readyz"

@@ -81,7 +81,6 @@ func (s *site) putBack() {
 func TestMovedJournalKeepsRevocations(t *testing.T) {
 	s := previousSite(t)
 	g := s.StartGate("--revocations gate/revocations")
-	g.Line = strings.Replace(g.Line, " --revocations revocations", "", 1) // today's program refuses a second value
 	s.StopServer("gate", syscall.SIGTERM)
 	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
 	s.Start("gate", "%s", g.Line)
