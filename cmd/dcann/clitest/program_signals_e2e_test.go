@@ -35,7 +35,7 @@ func TestLaterSignalEndsShutdown(t *testing.T) {
 
 	testkit.Eventually(t, "the node has ended", func() bool {
 		node.Signal(syscall.SIGTERM)
-		return checkResponse(node.client.Base()+"/healthz", "^200", 0) != nil
+		return checkResponse(node.client.Base()+"/readyz", "^(200|503)", 0) != nil
 	})
 	if code := node.stop(syscall.SIGTERM); code != -1 {
 		t.Errorf("the exit code is %d, want an end by the signal", code)

@@ -54,7 +54,7 @@ dropped, and their number is logged.`,
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.Effect: cli.Serves, cli.Reloads: "true"},
 	}
 	s := Node.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
