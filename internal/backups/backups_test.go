@@ -6,11 +6,13 @@ import (
 	"errors"
 	"io"
 	"log"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -69,11 +71,19 @@ func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 	}
 }
 
-// recordFiles gives a source the manifest of a node.
+// recordFiles gives a source the manifest of a node. As there, a full backup and a change file may be recorded at the same time.
 func recordFiles(from *ChangeSource) {
+	var mu sync.Mutex
 	sizes := lastbackup.Sizes{}
-	from.Manifest = func() (lastbackup.Sizes, error) { return sizes, nil }
+
+	from.Manifest = func() (lastbackup.Sizes, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		return maps.Clone(sizes), nil
+	}
 	from.Full.Record = func(name string, size int64) error {
+		mu.Lock()
+		defer mu.Unlock()
 		sizes[name] = append(sizes[name], size)
 		return nil
 	}
