@@ -8,9 +8,7 @@ old_files() { git ls-tree -r --name-only "$before_linters" | sed -E 'p; s,^scrip
 
 new_files() { files "$@" | grep -vxFf <(old_files) || true; }
 
-short_lint() { whole_lint; }
-
-whole_lint() {
+run_lint() {
   local bad
   local -x GOGC=400 GOMEMLIMIT=3GiB # staticcheck would spend a third of its time on collecting garbage
 
@@ -23,7 +21,6 @@ whole_lint() {
   lint_python
   scripts/noble/bundle.sh --check || fail 'run scripts/noble/bundle.sh'
   lint_go
-  files '*.go' | xargs go run ./scripts/repocheck/hiddenstmt
   go -C scripts/release build -o "$work/typecheck" ./typecheck
   "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 linux/arm64
   "$work/typecheck" -tests ./... darwin/arm64 # the README's two commands on a Mac

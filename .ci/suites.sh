@@ -1,26 +1,35 @@
-# The suites. whole_NAME is all of a suite, and short_NAME the part that checks each change. .ci/run reads this file.
-# shellcheck shell=bash disable=SC2154 # .ci/run sets cache, seed and work
+# The suites. Most are a list of directories in scripts/e2e, and their short form is -short. .ci/run reads this file.
+# shellcheck shell=bash disable=SC2154 # .ci/run sets cache, form, seed and work
 
-# These tests check a harness, and not the product. Only the suite mutants runs them.
-harness_tests='SeededBug|Mutants'
+declare -A directories=(
+  [manuals]='manual programs'
+  [clients]='javascript interop logins recipes'
+  [operations]='runbook deploy dependencies memory'
+  [upgrades]='compat released'
+  [faults]='chaos life hostile lies'
+  [federation]='countries distance'
+)
 
-# go_test ARGUMENT... runs go test, and keeps the result of each test in the file $results.
-go_test() {
-  results=$(mktemp "$work/XXXX.tests")
-  gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$results" --raw-command -- \
-    "${prefix[@]}" go test -json -count 1 -timeout 60m "$@"
+# suite NAME runs a suite, or a directory of scripts/e2e, in the form $form.
+suite() {
+  local function=run_${1//-/_}
+  if declare -F "$function" >/dev/null; then "$function"; else e2e "$1"; fi
 }
 
-# suite NAME [FLAG...] runs the tests in scripts/e2e/NAME.
-suite() { SEED=$seed go_test -tags e2e "./scripts/e2e/$1/..." -skip "$harness_tests" "${@:2}"; }
+# e2e NAME [FLAG...] tests the directories of a suite one at a time, since each fills the machine with its servers.
+e2e() {
+  local directory packages=()
+  for directory in ${directories[$1]:-$1}; do packages+=("./scripts/e2e/$directory/..."); done
+  SEED=$seed go_test -tags e2e -p 1 "${packages[@]}" "${@:2}"
+}
 
-# scenes NAME TEST[/SUBTEST]... runs some tests of a suite. It fails for a name that no test has any more.
-scenes() {
-  local test
-  suite "$1" -run "$(printf '^%s$\n' "${@:2}" | sed 's,/,$/^,' | paste -sd '|')"
-  for test in "${@:2}"; do
-    grep -F "\"Test\":\"$test\"" "$results" | grep '"Action":"pass"' >/dev/null || fail "scripts/e2e/$1 has no test $test"
-  done
+# go_test ARGUMENT... runs go test, and keeps the result of each test for the report. Go's test cache would not see the
+# files that a test's programs read.
+go_test() {
+  local flags=(-json -count 1 -timeout 90m)
+  [ "$form" = whole ] || flags+=(-short)
+  gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$(mktemp "$work/XXXX.tests")" --raw-command -- \
+    "${prefix[@]}" go test "${flags[@]}" "$@"
 }
 
 # from_readme PATTERN runs the command with which a line of the README begins.
@@ -32,10 +41,7 @@ from_readme() {
 }
 
 # packages_with PREFIX lists the packages whose tests have a function that begins with PREFIX.
-packages_with() { files '*_test.go' | xargs grep -l "^func $1" | xargs -n1 dirname | sort -u; }
-
-# isolated COMMAND... keeps the networks and mounts of a command from the suites beside it.
-isolated() { unshare --mount --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; }
+packages_with() { files '*_test.go' | xargs grep -l "^func $1" | xargs -n1 dirname | sort -u | sed 's,^,./,'; }
 
 # in_memory COMMAND... runs a function of this file. It keeps the temporary files of the tests in memory, where linking
 # and making files cost less. No test needs that.
@@ -46,14 +52,17 @@ in_memory() {
   "$@"
 }
 
-# with_priority suite ARGUMENT... is for tests whose servers have real deadlines, and mostly wait. They get a processor before
-# the suites beside them, and do not wait for those suites' writes to the disk.
-with_priority() { in_memory "$@" -exec 'nice -n -20'; }
+# The tests beside the product's code.
 
-# The tests that need only Go.
-
-short_unit() { whole_unit; }
-whole_unit() { GOFLAGS="$GOFLAGS -count=1 -timeout=60m" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'; }
+# The tag adds the second tier to the first.
+run_unit() {
+  if [ "$form" = short ]; then
+    GOFLAGS="$GOFLAGS -count=1" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'
+  else
+    # shellcheck disable=SC2046 # one word for each package
+    SEED=$seed go_test -tags e2e $(go list -tags e2e ./... | grep -v /scripts/e2e/)
+  fi
+}
 
 # The arithmetic of signatures and passphrases shares nothing between goroutines, and would take half the time under the
 # detector. The product has no unsafe pointers to check. The detector needs cgo, so a tag leaves out Pebble's zstd in C.
@@ -65,51 +74,19 @@ race() {
   CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 in_memory go_test "${flags[@]}" "$@"
 }
 
-# The short form leaves these tests to the suite unit, which runs them for each change without the detector.
-slow_under_race=(
-  # These take half a minute or more each.
-  TestAcceptancesSurviveHundredKeyRotations
-  TestFollowLog
-  TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange
-  TestScrubTakesBoundedStepsAndResumesAfterCrashes
-
-  # These take 8 to 20 seconds each, for much data or many cases, and have no concurrent callers.
-  TestAnonymousRequestsDoNotFillTheStore
-  TestFailedRestoreCanBeRetried
-  TestHistoryPageIsLimitedByBytes
-  TestHostServesOnlyItsNamesAndPaths
-  TestInterruptedPublishCanBeRepeated
-  TestLongHistoriesHavePages
-  TestMoveOfLongHistoryArrivesInPages
-  TestOfferFetchDoesNotDialPrivateAddress
-  TestOnlyTheAuthorRepairsALostChange
-  TestOperationBatchLimits
-  TestOrganisationPagesReportIncompleteList
-  TestRandomRequests
-  TestRefusedApprovalChangesNothing
-  TestResolverServesMultiPageBundle
-  TestUnseal
-)
-
-# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann/clitest,
-# whose tests run all commands.
-short_race() {
-  local packages slow shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
-  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/testkit' \
-    ':!apps/gate/gatetest' ':!apps/storage/storagetest' | xargs grep -lE "$shares" | xargs dirname | sort -u)
-  slow=$(printf '%s\n' "${slow_under_race[@]}" | paste -sd '|')
-
-  # Collecting garbage less often saves up to a seventh of a package's processor time.
-  GOGC=400 race "${packages[@]/#/./}" -skip "^($slow)\$"
-}
-
-whole_race() {
-  race ./...
-  CGO_ENABLED=1 go build -o /dev/null ./node/state # a plain go build has Pebble's zstd in C
+# The short form has the packages in which most goroutines share state.
+run_race() {
+  local -x GOGC=400 # saves up to a seventh of the CPU time
+  if [ "$form" = short ]; then
+    race ./node/cluster/... ./node/fsm ./node/peer ./resolver/... ./apps/gate/internal/... ./apps/storage/... ./internal/limit
+  else
+    race ./...
+    CGO_ENABLED=1 go build -o /dev/null ./node/state # a plain go build has Pebble's zstd in C
+  fi
 }
 
 # A statement counts as covered if a test of any package runs it. A failed test fails the suite, but only after the report.
-whole_cover() {
+run_cover() {
   local product failed=0
   product=$(go list ./... | grep -vE '/(docs|scripts|testkit|gatetest|storagetest)(/|$)' | paste -sd ,)
   in_memory go_test -covermode set -coverpkg "$product" -coverprofile "$work/cover.out" ./... || failed=1
@@ -150,171 +127,52 @@ report_coverage() {
   printf '\nTo see the lines: go tool cover -html %s\n' "$1"
 }
 
-# The tests with the tag e2e that stand beside the product's code.
+# The tests with the tag mutants check a harness, and not the product.
+# shellcheck disable=SC2046 # one word for each package
+run_mutants() { SEED=$seed go_test -tags e2e,mutants -p 1 $(packages_with '\w*SeededBug') -run SeededBug; }
 
-# tagged_tests PATTERN PATH... runs the tests with that tag in these paths whose names match. The tag adds tests to those
-# of the suite unit, so -run names the added ones.
-tagged_tests() {
-  local sources packages tests
-  mapfile -t sources < <(files '*_test.go' "${@:3}" | xargs grep -lE '^//go:build e2e\b' | xargs grep -lP "^func $1")
-  mapfile -t packages < <(dirname "${sources[@]/#/./}" | sort -u)
-  tests=$(grep -hoP "^func \K$1(?=\()" "${sources[@]}" | sort -u | paste -sd '|')
-  SEED=$seed go_test -tags e2e "${packages[@]}" -run "^($tests)\$" -skip "$2"
+# With -short, a benchmark has a tiny size, and its figures mean nothing.
+run_benchmarks() {
+  # shellcheck disable=SC2046 # one word for each package
+  go test -tags e2e $(packages_with Benchmark | grep -v ^./scripts/) -run '^$' -bench . -benchtime 1x -short
+  e2e benchmarks
 }
 
-whole_packages() { tagged_tests '(Test|Example|Fuzz)\w*' "$harness_tests" ':!scripts/e2e'; }
-whole_mutants() { tagged_tests "Test\w*($harness_tests)\w*" ''; }
+# The suites of scripts/e2e that need more than their directories.
 
-# The suites in scripts/e2e. Each whole form calls suite, also where the directory has no test yet.
-
-short_compat() { whole_compat; }
-whole_compat() { suite compat; }
-
-short_released() { scenes released TestStored{Registry,Vault,Zone}Opens TestStoredErasureFinishes; }
-whole_released() { suite released; }
-
-short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestImportsOfRandomLayouts TestWalletCustody; }
-whole_javascript() { suite javascript; }
-
-short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,endpoints,providers,resolving,companies,holders}; }
-# Most pages start a demo of ten processes.
-whole_manual() { suite manual -parallel 4; }
-
-short_recipes() { scenes recipes TestRecipes TestPythonLibrary TestUpstreamRecipe; }
-whole_recipes() { suite recipes; }
-
-short_interop() { scenes interop TestInterop; }
-whole_interop() { suite interop; }
-
-short_runbook() { scenes runbook TestProcedures/Rolling-restart; }
-whole_runbook() { suite runbook; }
-
-short_deploy() { scenes deploy TestAlertsFire; }
-whole_deploy() { suite deploy; }
-
-# Both test the last commit. Their tests mostly wait.
-whole_containers() { suite containers; }
-whole_containers_all() { suite containers -parallel 4 -all; }
-
-whole_dependencies() { suite dependencies; }
-
-whole_platforms() { suite platforms; }
-whole_macos() { scenes platforms TestMacOS{FirstTier,Demo,DemoTakesWritesAfterSleep}; }
-whole_windows() { scenes platforms TestWindows TestWindowsCheckout; }
-whole_webkit() { scenes platforms TestWebKit; }
-whole_arm64() { scenes platforms TestArm64 TestArm64SignatureVectors; }
-
-whole_memory() { suite memory; }
-
-short_logins() { scenes logins TestOtherPeoplesLibrariesSignIn/express-openid-connect; }
-whole_logins() { suite logins; }
-
-short_custody() { suite custody -scene 'write during a move'; }
-whole_custody() { suite custody; }
-
-short_browser() { suite browser -journeys 'a first yes, a sign-in|she says no, then yes|a passkey alone opens the passport'; }
-whole_browser() { suite browser; }
-whole_accessibility() { JOURNEY_CHECK=every-visit suite browser; }
-
-# -min-faults 0 ends the run on time, even if a kind of fault has not struck.
-short_chaos() { isolated scripts/chaos.sh -d 1m -netns -seed "$seed" -min-faults 0; }
-
-# Each fault run goes on beyond its duration until every kind of fault has struck.
-whole_chaos() {
-  suite chaos
-  isolated scripts/chaos.sh -d 90s -netns -seed "$seed"
-  # With one voter unhealthy, a leader steps down whenever a busy machine delays the third.
-  DCANN_ELECTION_TIMEOUT=1s isolated scripts/chaos.sh -netns -seed "$seed" -rate 100 -hold 3s \
-    -sick low-disk/leader,wrong-key/leader,frozen/leader
+run_manuals() {
+  from_readme 'CGO_ENABLED=0 go run \./cmd/dcann demo' --once
+  e2e manuals -parallel 4 # most pages start a demo of ten processes
 }
 
-short_life() { suite life -short; }
-whole_life() { suite life; }
+# Their servers do not wait for the disk.
+run_federation() { in_memory e2e federation; }
 
-whole_countries() {
-  suite countries
-  isolated go run ./scripts/countries -d 2m -seed "$seed"
-}
+run_accessibility() { JOURNEY_CHECK=every-visit e2e browser; }
+run_containers_all() { e2e containers -parallel 4 -all; }
 
-short_distance() { with_priority suite distance -run '^TestDistance$' -short; }
+run_macos() { e2e platforms -run MacOS; }
+run_windows() { e2e platforms -run Windows; }
+run_webkit() { e2e platforms -run WebKit; }
+run_arm64() { e2e platforms -run Arm64; }
 
-# At this size the benchmark's figures mean nothing.
-whole_distance() {
-  with_priority suite distance
-  nice -n -20 scripts/bench.sh --table -s 100 -w 2 -d 1 -r 1 distance follow
-}
-
-whole_lies() {
-  suite lies
-  scripts/lies.sh
-}
-
-# Few clients for a short time, so the times mean nothing.
-whole_hostile() {
-  suite hostile
-  scripts/hostile.sh -n 1500 -d 20s -calm 5s -slower 1000
-}
-
-short_programs() { from_readme 'CGO_ENABLED=0 go run \./cmd/dcann demo' --once; }
-
-whole_programs() {
-  short_programs
-  suite programs
-  scripts/federation.sh --once
-}
-
-# At these sizes the figures mean nothing.
-whole_benchmarks() {
-  go_benchmarks
-  go run ./scripts/countries -bench -n 500 -round 1s
-  local kept
-  kept=$(mktemp -d)
-  go build -o "$kept/dcann" ./cmd/dcann
-  local tiny=(-d 1 -r 1 -b "$kept/dcann" -k "$kept")
-  scripts/bench.sh --table -s 100 -l 1 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 15
-  scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
-  scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 21
-  scripts/bench.sh --aged -n 2 "${tiny[@]}" 2>&1 | tail -n 8
-  go test -tags e2e ./scripts/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
-  DCANN=$kept/dcann scripts/coalition.sh 4 80
-  rm -rf "$kept"
-}
-
-# go_benchmarks runs each Go benchmark outside scripts/e2e once. One without a setting for its size shrinks with -short.
-go_benchmarks() {
-  local package size failed=()
-  for package in $(packages_with Benchmark | grep -v ^scripts/e2e/); do
-    case $package in
-      apps/connector/api) size=(-customers 4 -file-kib 64) ;;
-      apps/connector/news) size=(-others 100) ;;
-      federation/auditor | node/state/trees) size=(-subjects 2000) ;;
-      *) size=() ;;
-    esac
-    DCANN_BENCH_PASSPORTS=1000 go test -tags e2e "./$package" -run '^$' -bench . -benchtime 1x -short "${size[@]}" ||
-      failed+=("a benchmark of $package has failed")
-  done
-  [ ${#failed[@]} = 0 ] || fail "${failed[@]}"
-}
-
-# The release. Both forms test the last commit.
-
-short_release() {
+# Both forms test the last commit.
+run_release() {
   go -C scripts/release test -count 1 -vet=all ./...
-  scripts/release/check.sh --first-day "$cache/debian-first-day"
-}
-
-whole_release() {
-  go -C scripts/release test -count 1 -vet=all ./...
-  scripts/release/check.sh "$cache/debian" "$cache/debian-first-day"
+  if [ "$form" = short ]; then
+    scripts/release/check.sh --first-day "$cache/debian-first-day"
+  else
+    scripts/release/check.sh "$cache/debian" "$cache/debian-first-day"
+  fi
 }
 
 # Fuzzing.
 
 # The inputs are counted, not timed: a busy machine makes the fuzzer miss its own deadline, and it calls that a failure.
-whole_fuzz() { fuzz 1000x; }
+run_fuzz() { fuzz 1000x; }
 
 # A target that verifies signatures would need a quarter of an hour for these inputs, so an interrupt ends it earlier.
-whole_fuzz_long() {
+run_fuzz_long() {
   [ -n "${FUZZTIME:-}" ] || local prefix=(timeout --foreground --preserve-status --signal INT 30)
   fuzz "${FUZZTIME:-100000x}"
 }
@@ -327,12 +185,12 @@ instrumented='-gcflags=github.com/dcann/dcann/...=-dwarf=false -d=libfuzzer'
 fuzz() {
   local package target targets=0 failed=()
   for package in $(packages_with Fuzz); do
-    go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "./$package"
+    go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "$package"
     while read -r target; do
       if ! (cd "$package" && "${prefix[@]}" "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
         -test.fuzzminimizetime 100x -test.fuzzcachedir "$work/corpus") </dev/null >"$work/fuzz.log" 2>&1; then
         cat "$work/fuzz.log"
-        failed+=("go test ./$package -run '^\$' -fuzz '^$target\$' has failed")
+        failed+=("go test $package -run '^\$' -fuzz '^$target\$' has failed")
         continue
       fi
       grep -q 'baseline coverage' "$work/fuzz.log" || fail "$package is not instrumented, so the fuzzer has no guidance"

@@ -1,5 +1,5 @@
 # What each suite needs besides Go, and how it is installed. .ci/run reads this file.
-# shellcheck shell=bash disable=SC2154 # .ci/run sets cache and form
+# shellcheck shell=bash disable=SC2154 # .ci/run sets cache and form, and .ci/suites.sh directories
 
 gotestsum_version=v1.13.0
 staticcheck_version=v0.8.2
@@ -116,7 +116,7 @@ need_engines() {
   done
 }
 
-# tools_of NAME installs what a suite needs in the form $form.
+# tools_of NAME installs what a suite or a directory of scripts/e2e needs in the form $form.
 tools_of() {
   case $1 in
     lint)
@@ -185,6 +185,7 @@ tools_of() {
       need_conda django-admin "django-allauth=$allauth_version" requests pyjwt cryptography
       ;;
     dependencies)
+      [ "$form" = whole ] || return 0
       need dnsmasq=dnsmasq-base
       need_networks
       need_stores
@@ -202,7 +203,8 @@ tools_of() {
       need_conda geckodriver "geckodriver=$geckodriver_version"
       need_conda oauth2-proxy "oauth2-proxy=$oauth2_proxy_version"
       ;;
-    packages)
+    unit)
+      [ "$form" = whole ] || return 0
       need systemd-analyze=systemd pgbouncer=pgbouncer /usr/share/doc/php-fpm=php-fpm /usr/share/php/Sabre/DAV=php-sabre-dav
       need_networks
       need_stores
@@ -213,7 +215,7 @@ tools_of() {
       need_networks
       [ "$form" = short ] || need wrk=wrk python3=python3
       ;;
-    chaos | countries | macos) need_networks ;;
+    chaos | countries | hostile | macos) need_networks ;;
     platforms)
       tools_of windows
       tools_of webkit
@@ -231,7 +233,8 @@ tools_of() {
       ;;
     programs) [ "$form" = short ] || need_node ;;
     benchmarks)
-      need wrk=wrk etcd=etcd-server rclone=rclone pg_createcluster=postgresql
+      need wrk=wrk etcd=etcd-server rclone=rclone pg_createcluster=postgresql python3=python3
+      need_networks
       need_nginx
       need_conda minio "minio-server=$minio_version"
       ;;
@@ -251,14 +254,16 @@ tools_of() {
 
 # install_tools NAME... installs what these suites need. The name tools stands for all.
 install_tools() {
-  local name
+  local name part
   # shellcheck disable=SC2046 # a name is one word
   [[ " $* " != *' tools '* ]] || set -- $(names)
 
   need curl=curl,ca-certificates openssl=openssl unzip=unzip mount=mount unshare=util-linux pgrep=procps
   go mod download
   need_go "gotest.tools/gotestsum@$gotestsum_version"
-  for name; do tools_of "$name"; done
+  for name; do
+    for part in ${directories[$name]:-$name}; do tools_of "$part"; done
+  done
 }
 
-whole_tools() { echo "To run tests with the tag e2e by hand: export PATH=$cache/bin:\$PATH"; }
+run_tools() { echo "To run tests with the tag e2e by hand: export PATH=$cache/bin:\$PATH"; }

@@ -47,7 +47,7 @@ func BenchmarkAudit(b *testing.B) {
 		}
 	}
 
-	passports := *subjects / 4
+	passports := testkit.Size(*subjects, 2000) / 4
 	c.grow(passports / 8)
 	runAll("first audit, first eighth")
 	smallHeap, smallSubjects := c.liveHeap(programs[0])

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -135,7 +136,7 @@ func benchRows(b *testing.B, def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil {
 		return n
 	}
-	return def
+	return testkit.Size(def, 1000)
 }
 
 // BenchmarkApplyCreates measures creates in a nearly empty store on disk, without seals.

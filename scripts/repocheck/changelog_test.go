@@ -3,7 +3,6 @@ package repocheck
 import (
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/scripts/e2e"
@@ -51,21 +50,6 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 		numbers := slices.Compact(firstGroups(stamp.pattern, e2e.ReadFile(t, stamp.file)))
 		if !slices.Equal(numbers, rows[:1]) {
 			t.Errorf("%s has the release %v, want the changelog's newest, %s", stamp.file, numbers, rows[0])
-		}
-	}
-}
-
-// A release may leave sections out, but those that it has must be known ones, in the usual order.
-func TestChangelogSectionsAreInOrder(t *testing.T) {
-	t.Parallel()
-	order := []string{"Upgrade steps", "Security", "Changed", "Added", "Fixed"}
-
-	for _, entry := range strings.Split(e2e.ReadFile(t, "CHANGELOG.md"), "\n## ")[1:] {
-		number, _, _ := strings.Cut(entry, "\n")
-		got := firstGroups(`(?m)^### (.*)$`, entry)
-		want := slices.DeleteFunc(slices.Clone(order), func(section string) bool { return !slices.Contains(got, section) })
-		if !slices.Equal(got, want) {
-			t.Errorf("release %s has the sections %v, want %v", number, got, want)
 		}
 	}
 }

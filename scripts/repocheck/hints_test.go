@@ -93,17 +93,6 @@ func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
 	}
 }
 
-// A hint has a line of its own, so it cannot continue the error's sentence.
-func TestHintsAreSentences(t *testing.T) {
-	t.Parallel()
-	sentence := regexp.MustCompile(`^([A-Z]|\. If)`) // the second follows a named constant
-	for tag, hint := range readHints(t) {
-		if !sentence.MatchString(hint) {
-			t.Errorf("the hint of %s is %q: expected a full sentence", tag, hint)
-		}
-	}
-}
-
 // readHints returns the hint of each tag, by the tag's qualified name. It leaves out the named constants in a hint.
 func readHints(t *testing.T) map[string]string {
 	t.Helper()

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/apps/connector/export"
 	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -32,7 +33,8 @@ var (
 func BenchmarkFile(b *testing.B) {
 	s := newFixture(b)
 	h := s.newHolder(s.vault, nil)
-	s.put(h, "big", strings.Repeat("x", *fileKiB<<10))
+	kiB := testkit.Size(*fileKiB, 64)
+	s.put(h, "big", strings.Repeat("x", kiB<<10))
 	access := rogue.Must(s.store.Access(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		Transport: s.Transport,
@@ -46,7 +48,7 @@ func BenchmarkFile(b *testing.B) {
 		r.Header.Set("Authorization", "Bearer "+secret)
 		answer := rogue.Must(s.Transport.RoundTrip(r))
 		defer answer.Body.Close()
-		if n, err := io.Copy(io.Discard, answer.Body); err != nil || n != int64(*fileKiB<<10) {
+		if n, err := io.Copy(io.Discard, answer.Body); err != nil || n != int64(kiB<<10) {
 			b.Fatalf("%s: status %d, %d bytes, %v, want the whole file", address, answer.StatusCode, n, err)
 		}
 		return time.Since(began)
@@ -59,7 +61,7 @@ func BenchmarkFile(b *testing.B) {
 		plain += read(proxy.URL+"/"+h.path+"/big", rogue.Must(access.TokenSource(s.Context()).Token()).AccessToken)
 	}
 
-	totalKiB := b.N * *fileKiB
+	totalKiB := b.N * kiB
 	b.ReportMetric(float64(totalKiB)/1024/connector.Seconds(), "MiB/s")
 	b.ReportMetric(plain.Seconds()/connector.Seconds(), "of-proxy")
 }
@@ -71,7 +73,7 @@ func BenchmarkExport(b *testing.B) {
 	byVault := map[*gatetest.Vault][]*holder{}
 	for range *nVaults {
 		v := s.Vault(unlimited)
-		for range *nCustomers / *nVaults {
+		for range testkit.Size(*nCustomers, 4) / *nVaults {
 			h := s.newHolder(v, withShapes)
 			session := h.At(v)
 			for month := 1; month <= 12; month++ {
@@ -99,7 +101,7 @@ func BenchmarkExport(b *testing.B) {
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
 			exported += time.Since(began)
 			const recordsPerCustomer = 12 * 3
-			customersPerVault := *nCustomers / *nVaults
+			customersPerVault := testkit.Size(*nCustomers, 4) / *nVaults
 			if want := customersPerVault * *nVaults * recordsPerCustomer; !r.Finished || r.Records != want {
 				b.Fatalf("got the report %.500s, want a finished export of %d records", fmt.Sprintf("%+v", r), want)
 			}

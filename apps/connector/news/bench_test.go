@@ -31,7 +31,7 @@ var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in Bench
 // The b.N customers who revoke are real. The others are written into the connector's store alone: no gate or registry
 // knows them. The run without them is the reference.
 func BenchmarkRevocation(b *testing.B) {
-	for _, n := range []int{0, *nOthers} {
+	for _, n := range []int{0, testkit.Size(*nOthers, 100)} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
 	}
 }

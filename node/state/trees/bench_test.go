@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/merkle"
 )
 
@@ -42,7 +43,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 
 // BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
 func BenchmarkLoad(b *testing.B) {
-	db := newFilledDB(b, *subjects)
+	db := newFilledDB(b, testkit.Size(*subjects, 2000))
 	for b.Loop() {
 		if _, err := Load(db); err != nil {
 			b.Fatal(err)

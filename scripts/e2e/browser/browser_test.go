@@ -18,10 +18,17 @@ import (
 
 var only = flag.String("journeys", "", "play only the journeys whose names begin with these `texts`, with | between them")
 
+// shortJourneys are played with -short.
+const shortJourneys = "a first yes, a sign-in|she says no, then yes|a passkey alone opens the passport"
+
 // TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
 func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
 	testkit.Need(t, "the npm packages of scripts/e2e/browser", err)
+
+	if testing.Short() && *only == "" {
+		*only = shortJourneys
+	}
 
 	cmd := exec.Command(testkit.Tool(t, "node"), "--test-reporter=spec", "all.mjs")
 	cmd.Env = append(os.Environ(), "JOURNEY_ONLY="+*only)

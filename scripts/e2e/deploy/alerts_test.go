@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"go.yaml.in/yaml/v3"
 )
 
@@ -86,6 +87,7 @@ func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 
 // The release has one example configuration for each kind of server. prometheus.yaml must have a job for each.
 func TestPrometheusWatchesEveryServer(t *testing.T) {
+	testkit.Long(t)
 	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each unit
 	check(t, err)
 	if len(examples) != len(ports) {

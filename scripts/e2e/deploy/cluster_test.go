@@ -28,6 +28,7 @@ func (p prometheus) awaitSeries(t *testing.T, count int, expr string) {
 
 // A real Prometheus evaluates the shipped rules for three real nodes. ALERTS includes alerts that still wait out their "for".
 func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
+	testkit.Long(t)
 	needTools(t, "prometheus")
 	check(t, build())
 	dir := shortTempDir(t)

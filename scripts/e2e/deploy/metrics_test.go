@@ -162,6 +162,7 @@ var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__ra
 // A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that
 // those servers export, and every panel must show data.
 func TestQueriesFitThePrograms(t *testing.T) {
+	testkit.Long(t)
 	needTools(t, "prometheus", "prometheus-node-exporter", "curl")
 	var dashboard struct {
 		Panels []struct {

@@ -22,6 +22,7 @@ import (
 // A node backs up to MinIO, a rehearsal with a second key writes its metrics, and Prometheus reads them from a node exporter.
 // The test is not parallel, because the bucket's credentials are in the environment.
 func TestRehearsalAlertFires(t *testing.T) {
+	testkit.Long(t)
 	testkit.Tool(t, "prometheus-node-exporter")
 	testkit.Tool(t, "prometheus")
 	check(t, build())

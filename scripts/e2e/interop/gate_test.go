@@ -16,6 +16,7 @@ import (
 // TestInteropGate lets oauth4webapi, jose, curl, PyJWT and Authlib be a company at a real gate, with a real node and a
 // real wallet. oidc-provider is the login of an attestor, and @sd-jwt/sd-jwt-vc verifies its links.
 func TestInteropGate(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	modules := installModules(t)

@@ -54,6 +54,7 @@ func TestInterop(t *testing.T) {
 // TestTessera lets the client and the fsck of transparency-dev/tessera check what a real node publishes. The
 // program that drives them is a module of its own, so that the registry does not depend on theirs.
 func TestTessera(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tessera := filepath.Join(dir, "tessera")
@@ -108,6 +109,7 @@ var installedModules = sync.OnceValues(func() (string, error) {
 
 // TestInteropShapes validates the shapes' test vectors against their schemas with ajv.
 func TestInteropShapes(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	shapes, err := filepath.Abs("registry/shape")
@@ -119,6 +121,7 @@ func TestInteropShapes(t *testing.T) {
 
 // TestInteropImport checks the import's readers against papaparse, saxes and zip.js, and its records against ajv.
 func TestInteropImport(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	schemas, err := filepath.Abs("registry/shape/schemas")

@@ -19,6 +19,7 @@ import (
 // TestJavaScriptClientInABrowser runs the story of TestJavaScriptClient in a real browser: with its WebCrypto
 // and its fetch, from a page of another origin than the registry's.
 func TestJavaScriptClientInABrowser(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	url, data := e2e.StartNode(t)
 	key, err := os.ReadFile(filepath.Join(data, "accreditation.pem"))

@@ -28,6 +28,7 @@ import (
 
 // TestJavaScriptClientAtAGate lets the package be a holder and a company at a real gate.
 func TestJavaScriptClientAtAGate(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
@@ -46,6 +47,7 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 
 // TestJavaScriptClientResumesDownloads fetches files from a real gate over a line that breaks.
 func TestJavaScriptClientResumesDownloads(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
@@ -59,6 +61,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 // TestJavaScriptClientBehindAProxy injects each proxy fault into each request of each client method, in front of a real gate and a
 // real node. The script controls the faults through the routes below /proxy/.
 func TestJavaScriptClientBehindAProxy(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)

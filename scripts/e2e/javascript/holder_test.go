@@ -27,6 +27,7 @@ import (
 // TestJavaScriptClientHoldsAPassport compares the client's sheets, QR codes and derived keys with Go's, and has it
 // take over a passport of the command line.
 func TestJavaScriptClientHoldsAPassport(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	url, _ := e2e.StartNode(t)

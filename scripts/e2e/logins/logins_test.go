@@ -85,6 +85,10 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	manual := read("../../../docs/apps/connector.md")
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
+			if c.name != "express-openid-connect" {
+				testkit.Long(t)
+			}
+
 			// The shop's source must contain the setting that the manual gives for its library.
 			row := regexp.MustCompile(`(?m)^\| ` + c.name + " \\| (?:nothing|`(.*?)`)").FindStringSubmatch(manual)
 			source := strings.Join(strings.Fields(read(c.source)), " ") // a setting may span lines

@@ -39,6 +39,7 @@ const (
 
 // TestBackupsPage types backups.md against three nodes and MinIO, and then checks what the page says of its bucket and its copies.
 func TestBackupsPage(t *testing.T) {
+	testkit.Long(t)
 	h := typeBackupsPage(t, bash)
 
 	t.Run("lock and lifecycle rule", h.checkBucketRules)
@@ -48,7 +49,10 @@ func TestBackupsPage(t *testing.T) {
 	t.Run("an emptied source", h.checkEmptiedSource)
 }
 
-func TestBackupsPageInZsh(t *testing.T) { typeBackupsPage(t, zsh) }
+func TestBackupsPageInZsh(t *testing.T) {
+	testkit.Long(t)
+	typeBackupsPage(t, zsh)
+}
 
 func typeBackupsPage(t *testing.T, run shell) *hosts {
 	t.Helper()

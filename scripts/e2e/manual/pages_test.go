@@ -50,7 +50,13 @@ var (
 func TestPages(t *testing.T) { typePages(t, bash) }
 
 // TestGuidesInZsh is TestPages in the shell of macOS.
-func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
+func TestGuidesInZsh(t *testing.T) {
+	testkit.Long(t)
+	typePages(t, zsh)
+}
+
+// firstPages are also typed with -short.
+var firstPages = []string{"README", "tutorial", "running", "endpoints", "providers", "resolving", "companies", "holders"}
 
 // typedElsewhere are the pages that have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
@@ -69,6 +75,9 @@ func typePages(t *testing.T, run shell) {
 			typed++
 			name := strings.TrimSuffix(filepath.Base(page), ".md")
 			t.Run(name, func(t *testing.T) {
+				if !slices.Contains(firstPages, name) {
+					testkit.Long(t)
+				}
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
@@ -88,6 +97,7 @@ func typePages(t *testing.T, run shell) {
 
 // No backup has the root zone, so the steps for a change must leave a copy in D.
 func TestZoneChangeReachesLaptop(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
 	section, _, _ = strings.Cut(section, "\n## ")
@@ -96,6 +106,7 @@ func TestZoneChangeReachesLaptop(t *testing.T) {
 
 // TestTrialPage types the indented lines of dcann help trial. They must print the sample file {"shoes":38}.
 func TestTrialPage(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
 	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)

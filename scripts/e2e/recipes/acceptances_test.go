@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
 // TestProviderAcceptsAbroad has providers of country xy accept and withdraw strands of passports in xz, from their own code.
 func TestProviderAcceptsAbroad(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.variables["home"] = s.shell(t, `curl -s "$DCANN_REGISTRY/v1/records/$vault" |

@@ -13,6 +13,7 @@ import (
 
 // A stock library that has nothing but the URL of a JWK Set must take an attestation only while its attestor is accredited.
 func TestStockLibraryEnforcesAccreditation(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s

@@ -28,6 +28,7 @@ import (
 
 // Each library reads the cause of a real node's refusal.
 func TestLibrariesReadCauses(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	t.Run("one node", testCausesOfOneNode)
 	t.Run("cluster", testCausesOfCluster)

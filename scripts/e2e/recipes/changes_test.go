@@ -38,6 +38,7 @@ type jobs struct {
 // TestChangesJob takes docs/recipes/changes.* through all that can happen to a grant. Each run must resume exactly the expected
 // grants, so a deletion shows that the feed or a reset has led to it.
 func TestChangesJob(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)

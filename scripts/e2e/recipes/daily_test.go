@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/grant"
@@ -18,6 +19,7 @@ import (
 
 // TestDailyJob runs docs/recipes/daily.*. TestStatus has the states themselves.
 func TestDailyJob(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)

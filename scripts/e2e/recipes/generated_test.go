@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
@@ -18,6 +19,7 @@ import (
 // TestGeneratedClients makes clients from the three OpenAPI files that the demo serves, with the generators' default settings.
 // A program in testdata/clients then registers a provider, resolves it, and reads a file at the gate and at the connector.
 func TestGeneratedClients(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, `dcann demo --no-story --data demo --http 127.0.0.1:0 &

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -80,6 +81,7 @@ func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantF
 }
 
 func TestLibrariesStreamFiles(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
 // TestEachGrantCheckHasAVector disables one check at a time, in a copy of each library. A vector must then fail.
 func TestEachGrantCheckHasAVector(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	const python = "cd python && /usr/bin/python3 -B -m unittest --failfast tests.test_vectors.GrantVectors 2>&1"
 	const node = "node --test-reporter=tap js/test/company.mjs | grep -m 1 '^not ok'"

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/e2e"
 	"github.com/dcann/dcann/scripts/e2e/released"
@@ -18,6 +19,7 @@ import (
 // TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against today's servers. A company that has copied
 // them may upgrade its libraries before or after its servers, so those that use our libraries run with both releases of them.
 func TestPreviousRecipes(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	previous, err := released.Last().Tree(t.Context())
 	check(t, err)

@@ -22,6 +22,7 @@ import (
 // TestProviderWithStockLibraries does the job of docs/reference/provider-api.md five times in each language, with 21 signatures each time.
 // About half of these 105 signatures have a high s. A proof verifies only if the registry has stored the low form.
 func TestProviderWithStockLibraries(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testProviders(t, e2e.Root(), 5)
 }
@@ -48,6 +49,7 @@ func testProviders(t *testing.T, recipes string, rounds int) {
 
 // TestReferenceRegistersAnEndpoint runs the program that the API reference shows for POST /v1/operations.
 func TestReferenceRegistersAnEndpoint(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s

@@ -30,6 +30,7 @@ LogFile "tinyproxy.log"
 // TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both addresses,
 // and the proxy would connect to either, so only the library can refuse the private one.
 func TestLibrariesReadThroughProxy(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.NeedRoot(t)
 	s := newProject(t)

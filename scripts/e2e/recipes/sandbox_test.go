@@ -9,12 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // dcann demo writes its settings to the shell file env. After a kill, that file must be gone, and sourcing a copy of it must
 // fail. There are two rounds, since the next demo must take the directory over.
 func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
 	env := filepath.Join(data, "env")

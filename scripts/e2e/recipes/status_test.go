@@ -37,6 +37,7 @@ type statusScene struct {
 
 // TestStatus takes grants at real gates to each state. The shared vectors have the situations that need a registry's operator.
 func TestStatus(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := statusScene{fixture: newFixture(t), t: t, deadline: time.Minute}
 	s.installWheel(t)

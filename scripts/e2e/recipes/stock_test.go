@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -52,6 +53,7 @@ func stockLibraries(t *testing.T) []library {
 
 // TestStockLibraries checks that each library accepts and rejects the grants that the table says.
 func TestStockLibraries(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	libraries := stockLibraries(t)
 	s := newFixture(t)

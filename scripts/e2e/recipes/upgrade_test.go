@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/e2e"
 	"github.com/dcann/dcann/scripts/e2e/released"
@@ -26,6 +27,7 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 
 // The manual's commands must replace the installed code, also if the old file is still there, or has the same version.
 func TestUpgradeReplacesLibraries(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
 	older := s.releasedLibraries(t, "df07847e") // 0.18.0: the lack of status tells its code from today's

@@ -11,6 +11,7 @@ import (
 
 // While a witness is paused, a fresh lookup must not return a removed key, and must not fail for a passport that has not changed.
 func TestLibrariesWithPausedWitness(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
 	s.install(t)

@@ -62,6 +62,7 @@ var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 // A link is an attested fact, here a phone number. After the upgrade the holder can still show it to a shop, and the
 // attestor still knows which passport the account belongs to.
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	address, login := s.AddressOn("127.0.0.1"), s.AddressOn("127.0.0.1")
@@ -105,6 +106,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 // A company's offer and the holder's wish survive the upgrade, and an offer that was accepted before it can be used after
 // it.
 func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	s.StartGate()
 	domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -168,6 +170,7 @@ func (s *site) awaitMember() {
 // A coalition publishes one table of its members' answers in each period. After the upgrade it serves the same table,
 // refuses a second one, and still counts an answer that was not published yet.
 func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	testkit.AvoidMonthEnd(5 * sitetest.Timeout) // a new quarter would allow a second table
 	s.StartGate()

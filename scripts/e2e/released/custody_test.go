@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -35,6 +36,7 @@ func (s *site) secondVault() (id string) {
 // A strand (a holder's folder at a vault) moves from an old gate to today's, and back. Its files, the live second.grant and
 // the revocation of first.grant must follow. StartGate supplies both grants and the file "kept".
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("grant revoke %s", g.Revocable)
@@ -55,6 +57,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 
 // The gate's store is rolled back, but the release's journal is not. The current gate must replay that journal.
 func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	for _, name := range []string{"a%20b", "damaged", "late"} {
@@ -97,6 +100,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 // The old release's move stops after it has frozen the strand, since the registry takes no write. Today's programs finish
 // the move on another device.
 func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	next := s.secondVault()

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
@@ -70,6 +71,7 @@ func (s *site) startNetwork() network {
 // Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
 // comes from the files of the release.
 func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	n := s.startNetwork()
 	vault := s.NewVault()

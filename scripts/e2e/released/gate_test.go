@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
@@ -28,6 +29,7 @@ func (s *site) expectGateWorks() {
 
 // Today's gate opens the data of a killed older one. Old and new clients see the same receipts, grants and files as before.
 func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("grant revoke %s", g.Revocable)
@@ -51,6 +53,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 
 // Today's gate restores an older one's backup. A revocation that came after the backup is taken from the file "revocations".
 func TestReleasedGateBackupRestores(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("gate backup --data gate --to gate.backup")
@@ -79,6 +82,7 @@ func (s *site) putBack() {
 // An older gate has its journal in its data directory. Once the upgrade step has moved it, a revocation survives the restore of
 // an earlier copy of that directory.
 func TestMovedJournalKeepsRevocations(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate("--revocations gate/revocations")
 	s.StopServer("gate", syscall.SIGTERM)
@@ -106,6 +110,7 @@ func TestMovedJournalKeepsRevocations(t *testing.T) {
 
 // The previous release can replay the journal of an erase that has left grants behind, and honours none of them.
 func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.StopServer("gate", syscall.SIGTERM)

@@ -61,6 +61,7 @@ func (c *mixedCluster) lead(n int) {
 
 // A leader loses its majority while a follower of the other release forwards a write.
 func TestMixedClusterReportsUnknownOutcome(t *testing.T) {
+	testkit.Long(t)
 	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader then outlasts its followers long enough to propose
 	c := newMixedCluster(t, flags)
 
@@ -130,6 +131,7 @@ func (c *mixedCluster) forwards(url string) int {
 
 // Nodes send each other the operator's details of a failure. No public response of either release may have them.
 func TestMixedClusterHidesPrivateAddresses(t *testing.T) {
+	testkit.Long(t)
 	const flags = "--min-free 32MiB"
 	c := newMixedCluster(t, flags)
 
@@ -188,6 +190,7 @@ func (c *mixedCluster) expectNothingPrivate(what, text string) {
 
 // Voters compare their settings as text, so both releases must write each value alike.
 func TestMixedClusterAgreesOnSettings(t *testing.T) {
+	testkit.Long(t)
 	for name, flags := range map[string]string{
 		"default": "",
 		"numbers": "--election-timeout 1500ms --remove-dead-after 90m --scrub-every 2h --erase-within 48h --min-free 32MiB " +
@@ -236,6 +239,7 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 
 // Installing a package restarts nothing, so today's commands meet the previous release's servers. They show their refusals too.
 func TestCommandsManageReleasedServers(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	s.StartGate()
 	connector := s.StartConnector()

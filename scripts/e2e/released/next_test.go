@@ -108,6 +108,7 @@ func (s *site) submit(url string, op []byte) error {
 // In a registry that runs two releases, an old node exits at a committed operation that it cannot parse. If it treated
 // the operation as rejected while the other nodes applied it, their states would diverge silently.
 func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	s := newSite(t)

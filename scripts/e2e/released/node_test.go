@@ -27,6 +27,7 @@ import (
 // The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which
 // was recovered from a theft and has a vault whose endpoint has changed.
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	s.Program = s.current
 	url := s.OneNode()
@@ -46,6 +47,7 @@ func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 // A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write. They preserve the
 // answers about existing records.
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	urls := s.InitCluster("xa", 3)
 	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
@@ -95,6 +97,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 
 // Nodes of both releases reject an entry with a bad signature, so they stay equal.
 func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	s.current = proc.Binary(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
@@ -226,6 +229,7 @@ func create(ctx context.Context, c *client.Client) (registry.ID, error) {
 
 // During an upgrade, either release names the cause of a peer's failure in public, and keeps the operator's details to itself.
 func TestMixedClusterReportsSameCauses(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	urls := s.InitCluster("xa", 3)
 	programs := []string{s.old, s.current}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/apps/storage/storagetest"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // shopToken returns a new token from the gate at the provider's endpoint.
@@ -48,6 +49,7 @@ func (s *site) restartGate(name, readyz, program string) {
 
 // Two gates on one database are upgraded one at a time, and one is downgraded again. The shop can read after each step.
 func TestSharedGatesUpgradeOneAtATime(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	store := "--store " + storagetest.Postgres(t)(t) + " --upstream " + webDAV(t)
 	g := s.StartGate(store)

@@ -20,6 +20,7 @@ import (
 // The previous release's resolver, witnesses and auditor must accept what today's nodes store, also for writes that the nodes
 // normalise. The resolver answers only under a checkpoint that the auditor has cosigned.
 func TestReleasedVerifiersAcceptCurrentRegistry(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	n := s.startNetwork()
 	shop := s.NewShop()

@@ -13,12 +13,14 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // The registry is rolled back to before a key rotation. A new wallet cannot notice that, but the proofs that the release's wallet
 // has stored must reveal it.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	node := s.OneNode()
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
@@ -45,6 +47,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 
 // The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
 func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	node, err := url.Parse(s.OneNode())
 	s.Must(err)
@@ -76,6 +79,7 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 
 // Today's program replaces a sheet in both ways. The release must go on with that wallet directory, and accept the new sheet.
 func TestReleasedWalletOpensPassportAfterNewSheet(t *testing.T) {
+	testkit.Long(t)
 	s := previousSite(t)
 	s.OneNode()
 	alice := s.Run("wallet init --sheet first.txt")

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // signer is a certificate authority that an operator already has. It signs nodes, and authorities below it.
@@ -150,6 +152,7 @@ node-ca: root.pem
 // write. The nodes are told only the root. Their certificates come from authorities below it, and their keys
 // are of different kinds.
 func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	root := newRoot(t)

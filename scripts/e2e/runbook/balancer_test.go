@@ -44,6 +44,7 @@ listen stats
 // TestRollingRestartBehindHAProxy restarts each node under lookups. None may fail, although neither client nor HAProxy
 // retries.
 func TestRollingRestartBehindHAProxy(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.foundWithDelay("5s")
@@ -84,6 +85,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 
 // TestDrainingLeaderHandsOver checks that a leader gives up leading before it closes, and still takes writes.
 func TestDrainingLeaderHandsOver(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.foundWithDelay("1h")

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -88,6 +89,7 @@ func (l *listener) all() map[uint64]wire.Event {
 // TestEventsAreFollowedOnAnyNode: every node sends the same events, live. If a node is lost, its clients go
 // on at another one.
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newGrownCluster(t)
 	d.addReplica()

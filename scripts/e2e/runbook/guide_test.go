@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
@@ -148,6 +149,9 @@ func TestProcedures(t *testing.T) {
 	for title, test := range procedures {
 		if test != nil {
 			t.Run(strings.ReplaceAll(title, " ", "-"), func(t *testing.T) {
+				if title != "Rolling restart" {
+					testkit.Long(t)
+				}
 				t.Parallel()
 				test(t)
 			})

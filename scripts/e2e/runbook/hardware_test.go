@@ -26,6 +26,7 @@ type hardwareSite struct {
 // TestHardwareModule moves a running registry's checkpoint key into the module. Its witness, its accreditation, a gate and a
 // connector sign from the module too. Then the agent dies and comes back, and no server is restarted.
 func TestHardwareModule(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	h := newHardwareSite(t, map[string]string{
 		"next-key": "edwards25519", "witness": "edwards25519", "gate": "edwards25519", "board": "edwards25519", "online": "edwards25519",

@@ -32,6 +32,7 @@ type identityScene struct {
 
 // A provider changes its identity with approvals. Its customer's endpoint must never be missing.
 func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := startIdentityScene(t)
 	const backup = "backup --config xa/n2/node.yaml --dir backups --min-free 1MiB"

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
@@ -30,6 +31,7 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 
 // Replacing a node needs nobody's attention, but a dead voter does.
 func TestJoinAndRemovalLogNoWarning(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := sitetest.New(t)
 	s.Env = append(s.Env, "DCANN_ELECTION_TIMEOUT=2s") // the machine may be busy

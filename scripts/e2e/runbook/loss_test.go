@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -151,6 +152,7 @@ func procedureDeadDisk(t *testing.T) {
 // The sole founder of a registry that has since grown waits to rejoin if it loses its disk while the others are down.
 // If it bootstrapped again, there would be two registries.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.growTo("n1", "n2")
@@ -288,6 +290,7 @@ func procedureMajority(t *testing.T) {
 
 // TestRecoveryFromReplica loses all voters. The replica has writes that no backup has.
 func TestRecoveryFromReplica(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	d := newGrownCluster(t)
 	d.addReplica()

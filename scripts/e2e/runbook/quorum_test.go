@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
@@ -102,6 +103,7 @@ func (c *auditedCountry) expectNewProof() {
 }
 
 func TestVerifiersAcceptRestrictedKey(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := sitetest.New(t)
 	c := newAuditedCountry(s)
@@ -125,6 +127,7 @@ func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 
 // The steps are those of docs/upgrading.md, and then of "A break-in on a server" in docs/guides/keys.md.
 func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := sitetest.New(t)
 	c := newAuditedCountry(s)
@@ -182,6 +185,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 
 // The steps are those of "The board's decision" in docs/guides/restoring.md.
 func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	s := sitetest.New(t)
 	c := newAuditedCountry(s)

@@ -141,6 +141,7 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 // restore --rehearse tries a backup out with the production settings. It must change no file, database or bucket, and must
 // connect to nothing.
 func TestRehearsalsLeaveProductionAlone(t *testing.T) {
+	testkit.Long(t)
 	p := startProduction(t)
 
 	// Back up each server. That needs connections, so it also shows that the tracing works.

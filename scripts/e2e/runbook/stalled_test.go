@@ -118,6 +118,7 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 // process ends, so that it is started again. When the disk works again, the node comes back with everything that was
 // acknowledged.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	testkit.NeedRoot(t)
 	ctx := contextBeforeDeadline(t)
