@@ -78,7 +78,8 @@ func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 }
 
 // UnassignPlace undoes AddPlace at a gate with an upstream. It ends grants as RemovePlace does, but leaves the folder untouched,
-// and the holder cannot undelete the place. The folder can be assigned again at once.
+// and the holder cannot undelete the place. The folder can be assigned again at once. It also undoes an AddPlace that a restore
+// has lost, and releases a folder that an erase has kept because its owner was in doubt.
 func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep files without their place, and this gate stores them itself: "+

@@ -97,7 +97,7 @@ func (g *Gate) assembleCustomers() {
 	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
 	cleanup.Wiper, _ = c.Rows.(storage.Wiper)
 	eraser := &erase.Eraser{Store: s, Parties: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
-		Deleter: deleter, Orphans: g.orphans, Cleanup: cleanup, Now: now}
+		Deleter: deleter, Orphans: g.orphans, Upstream: g.upstream, Cleanup: cleanup, Now: now}
 
 	g.meter = accounts.NewMeter(s, now, g.provider.EarliestNow)
 	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,

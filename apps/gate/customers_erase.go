@@ -39,7 +39,8 @@ type Erased struct {
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
-	done, err := cs.eraseAndSearch(ctx, passport)
+	const search = true
+	done, err := cs.runErase(ctx, passport, search)
 	if err == nil && done.Held != nil {
 		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.Held)
 	}
@@ -53,14 +54,7 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 // customer's orphans, invitations and other remains to the background, where one pass serves all waiting erasures.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Erased, error) {
 	small, _ := cs.SearchesAtOnce(ctx) // a bucket that is down must not keep her grants alive
-
-	var done Erased
-	var err error
-	if small {
-		done, err = cs.eraseAndSearch(ctx, passport)
-	} else {
-		done, err = cs.eraseAndQueue(ctx, passport)
-	}
+	done, err := cs.runErase(ctx, passport, small)
 	return done, errors.Join(cs.upstream.Remains(ctx, passport), err)
 }
 
@@ -75,65 +69,30 @@ func (cs *Customers) SearchesAtOnce(ctx context.Context) (bool, error) {
 	return cs.orphans.IsSmall(ctx)
 }
 
-// eraseAndSearch erases a customer, and searches the whole vault for her remains.
-func (cs *Customers) eraseAndSearch(ctx context.Context, passport registry.ID) (Erased, error) {
+// runErase erases a customer. With search, it also searches the whole vault for the customer's remains. Otherwise it leaves
+// that to the background.
+func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (Erased, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
-	if errors.Is(err, grants.ErrUndecided) {
-		return cs.finishUndecided(ctx, err)
+	if errors.Is(err, grants.ErrUndecided) { // the erase waits for a proof of the passport, but its blobs need not
+		return Erased{Known: true, Held: cs.eraser.Hold(ctx), Undecided: err}, cs.maintenance.RunJobs(ctx)
+	}
+	if err == nil && !known {
+		known, err = cs.eraser.EraseUnknown(ctx, passport, search)
 	}
 	if err != nil {
 		return Erased{Known: known}, err
 	}
 
-	if !known {
-		hasOrphans, err := cs.eraser.HasOrphans(ctx, passport)
-		if err != nil {
-			return Erased{}, err
-		}
-		if hasOrphans {
-			known = true
-			if err := cs.eraser.QueueOrphans(ctx, passport); err != nil {
-				return Erased{Known: true}, err
-			}
-		}
-	}
-
-	held := cs.eraser.Hold(ctx)
+	done := Erased{Known: known, Searching: !search, Held: cs.eraser.Hold(ctx)}
 
 	// Each of these steps is useful even if an earlier one has failed.
 	failures := []error{cs.parties.Forget(passport)}
-	failures = append(failures, cs.maintenance.RunJobs(ctx)) // deletes her blobs
-	if held == nil {
+	failures = append(failures, cs.maintenance.RunJobs(ctx)) // deletes the blobs
+	if search && done.Held == nil {
 		failures = append(failures, cs.eraser.CleanFiles(ctx))
 	}
-	failures = append(failures, cs.eraser.CleanRows(ctx))
-	return Erased{Known: known, Held: held}, errors.Join(failures...)
-}
-
-// eraseAndQueue erases a customer, and leaves the search for her remains to the background.
-func (cs *Customers) eraseAndQueue(ctx context.Context, passport registry.ID) (Erased, error) {
-	known, err := cs.eraser.Erase(ctx, passport)
-	if errors.Is(err, grants.ErrUndecided) {
-		return cs.finishUndecided(ctx, err)
+	if search {
+		failures = append(failures, cs.eraser.CleanRows(ctx))
 	}
-	if err != nil {
-		return Erased{Known: known}, err
-	}
-
-	if !known {
-		if err := cs.eraser.QueueOrphans(ctx, passport); err != nil {
-			return Erased{}, err
-		}
-	}
-
-	held := cs.eraser.Hold(ctx)
-
-	forgetErr := cs.parties.Forget(passport)
-	jobsErr := cs.maintenance.RunJobs(ctx) // deletes her blobs
-	return Erased{Known: known, Searching: true, Held: held}, errors.Join(forgetErr, jobsErr)
-}
-
-// finishUndecided deletes the blobs of a customer whose erase waits for a proof of her passport.
-func (cs *Customers) finishUndecided(ctx context.Context, why error) (Erased, error) {
-	return Erased{Known: true, Held: cs.eraser.Hold(ctx), Undecided: why}, cs.maintenance.RunJobs(ctx)
+	return done, errors.Join(failures...)
 }

@@ -14,17 +14,17 @@ import (
 // deletionsOnRequest lists the functions that delete files past the check of files.Deleter, with the request that each serves.
 // No routine job may call one of them.
 var deletionsOnRequest = map[string]string{
-	"admin.go RemoveFile":               "the provider removes a file",
-	"admin.go RemovePlace":              "the provider removes a place",
-	"customers_erase.go BeginErase":     "the provider erases a customer",
-	"customers_erase.go Erase":          "the provider erases a customer",
-	"customers_erase.go eraseAndQueue":  "the provider erases a customer",
-	"customers_erase.go eraseAndSearch": "the provider erases a customer",
-	"data.go ownData":                   "a holder deletes a file",
-	"handlers.go deletePlace":           "a holder deletes a place",
+	"admin.go RemoveFile":           "the provider removes a file",
+	"admin.go RemovePlace":          "the provider removes a place",
+	"customers_erase.go BeginErase": "the provider erases a customer",
+	"customers_erase.go Erase":      "the provider erases a customer",
+	"customers_erase.go runErase":   "the provider erases a customer",
+	"data.go ownData":               "a holder deletes a file",
+	"handlers.go deletePlace":       "a holder deletes a place",
 
 	"internal/erase/eraser.go CleanFiles":           "the provider erases a customer",
 	"internal/erase/eraser.go Erase":                "the provider erases a customer",
+	"internal/erase/eraser.go EraseUnknown":         "the provider erases a customer",
 	"internal/erase/eraser.go Hold":                 "the provider erases a customer",
 	"internal/files/backend_blob.go Write":          "a holder deletes a file",
 	"internal/files/backend_blob.go put":            "a refused upload drops its own blob",
@@ -90,7 +90,7 @@ func isDeletion(n ast.Node) bool {
 	switch method.Sel.Name {
 	case "ClearPlace", "OnRequest", "RemoveAt", "RemoveFile", "RemovePlace":
 		return true
-	case "BeginErase", "CleanFiles", "Erase", "eraseAndQueue", "eraseAndSearch":
+	case "BeginErase", "CleanFiles", "Erase", "EraseUnknown", "runErase":
 		return true
 	case "Delete", "delete", "Remove", "remove", "RemoveAll":
 		// A deletion of rows or of a temporary file has one argument, or takes a transaction in place of a context.

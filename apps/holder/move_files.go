@@ -137,8 +137,9 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	return changed, nil
 }
 
-// safeToDelete splits the source's files after the last pass into those that the target has got, and the names of the rest.
-// A withheld file belongs to the rest unless this device has copied it, since an earlier listing may have omitted it.
+// safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
+// last pass. Damaged files stay. A withheld file stays unless this device copied it: an earlier listing may have omitted the
+// file, so that it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {

@@ -117,8 +117,8 @@ type PlaceRequest struct {
 	Arrived bool   `json:"arrived,omitzero"` // the move from the place's From is finished
 }
 
-// CopiedFiles is the body of a POST to a place, which names files that a move has copied. The answer names those that the gate has
-// deleted.
+// CopiedFiles lists files of a place. A wallet posts it to ask the gate to delete the files that a move has copied. The response
+// has the same type, and lists the files that the gate has deleted.
 type CopiedFiles struct {
 	Path  string   `json:"path"` // of the place
 	Names []string `json:"names"`

@@ -91,8 +91,20 @@ func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error)
 	}), err
 }
 
-// maxSearched is how many folders HasFiles lists, so that it ends within a wallet's request.
-const maxSearched = 8
+// FindFolder returns the path of a subfolder of dir that matches, or "" if dir lists none. dir is empty for the root. All paths
+// end in a slash.
+func (v *Vault) FindFolder(ctx context.Context, dir string, matches func(path string) bool) (string, error) {
+	items, err := v.list(ctx, dir)
+	for _, item := range usable(items) {
+		if isFolder(item.Name) && matches(dir+item.Name) {
+			return dir + item.Name, nil
+		}
+	}
+	return "", err
+}
+
+// maxSearched is how many folders HasFiles lists. It keeps the end of a small move about as cheap as deleting the whole folder.
+const maxSearched = 3
 
 // HasFiles reports whether a folder or one of its first subfolders lists a file. A subfolder that cannot be listed counts as a file.
 func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {

@@ -26,6 +26,7 @@ type Eraser struct {
 	Trash    *trash.Bin
 	Deleter  *files.Deleter
 	Orphans  *files.Orphans
+	Upstream files.UpstreamFolders
 	Cleanup  *Cleanup
 	Now      func() time.Time
 }
@@ -106,9 +107,12 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	}
 
 	for _, p := range ownPlaces {
-		if err := deleter.DeleteFolder(ctx, p); err != nil {
+		if err := er.deleteFolder(ctx, deleter, p); err != nil {
 			return err
 		}
+	}
+	if _, err := er.deleteReservedFolders(ctx, deleter, passport); err != nil {
+		return err
 	}
 
 	e := erasure{store: er.Store, trash: er.Trash, now: er.Now, holder: passport}
@@ -121,23 +125,27 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	return er.Parties.Forget(passport)
 }
 
-// HasOrphans searches the whole file storage for orphans of a passport. A storage that cannot be listed has none.
-func (er *Eraser) HasOrphans(ctx context.Context, passport registry.ID) (bool, error) {
-	origin := files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
-	orphans, err := er.Orphans.Find(ctx, origin.Matches)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return false, nil
+// EraseUnknown is Erase for a passport that the store does not know, as after a rollback. It deletes the passport's reserved
+// folders, and queues the deletion of its orphans. With search, it first looks for orphans, and queues nothing if there is none.
+func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
+	found, err := er.deleteReservedFolders(ctx, er.Deleter.OnRequest(), passport)
+	if err != nil {
+		return found, err
 	}
-	if len(orphans) > 0 { // also if the search has failed later
-		return true, nil
-	}
-	return false, err
-}
 
-// QueueOrphans queues the deletion of a passport's orphans. A passport that the store does not know can have orphans, as
-// after a rollback.
-func (er *Eraser) QueueOrphans(ctx context.Context, passport registry.ID) error {
-	return er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+	if search && !found {
+		origin := files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
+		orphans, err := er.Orphans.Find(ctx, origin.Matches)
+		if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot be listed has no orphans
+			return false, nil
+		}
+		if len(orphans) == 0 {
+			return false, err
+		}
+		found = true
+	}
+
+	return found, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
 		return nil
 	})

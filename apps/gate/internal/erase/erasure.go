@@ -209,8 +209,14 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
 
 	for _, remains := range t.RemainsOf(e.holder) {
-		if remains.Value == rows.LeftByMove { // after a replay: the original erase has deleted the folder
+		if remains.Value == rows.LeftByMove { // the folder is deleted, or its claim takes over
 			t.ForgetRemains(e.holder, remains.Key)
+		}
+	}
+	if e.replayed { // the original erase may not have got to a folder. If it has, the journal releases the claim
+		for _, c := range t.ClaimsOf(e.holder) {
+			c.Reserved = true
+			t.PutClaim(c)
 		}
 	}
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/uploads"
 	"github.com/dcann/dcann/apps/gate/upstream"
@@ -316,7 +317,7 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, place rows.Place) error
 		return wrapUpstreamError(fmt.Errorf("delete the folder of the place %s: %w", path, err))
 	}
 	return p.Store.Update(ctx, place.Holder, func(t *rows.Txn) error {
-		t.ForgetRemains(place.Holder, at.Path)
+		journal.ReleaseFolder(t, place.Holder, at.Path, p.Now())
 		return nil
 	})
 }

@@ -25,8 +25,8 @@ import (
 type Orphan struct {
 	Name string `json:"name"` // of the blob, or the path of the folder
 
-	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
-	// orphan.
+	// Traceable is true if a gate of this provider encoded the customer in the name, or if the journal has a claim on the folder.
+	// Erasing that customer then removes the orphan.
 	Traceable bool `json:"traceable"`
 }
 
@@ -152,7 +152,7 @@ func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ 
 // Of returns the orphans of a passport, or all orphans if passport is empty.
 func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
-		return o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+		return o.ofPassport(ctx, passport)
 	}
 
 	// Filter during the listing, to save memory. Find checks the remaining names against the rows again.
@@ -161,6 +161,28 @@ func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error
 		return nil, err
 	}
 	return o.Find(ctx, func(name string) bool { return !referenced(name) })
+}
+
+// ofPassport returns the orphans whose names have a passport's origin, and the folders that only a claim reserves for it.
+func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+	found, err := o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+	if err != nil {
+		return nil, err
+	}
+	folders, err := o.Upstream.ReservedFolders(ctx, passport)
+	if err != nil {
+		return nil, err
+	}
+
+	err = o.Store.View(ctx, func(t *rows.Txn) error {
+		for _, folder := range folders {
+			if orphan := (Orphan{Name: folder, Traceable: true}); !t.FolderInUse(folder) && !slices.Contains(found, orphan) {
+				found = append(found, orphan)
+			}
+		}
+		return nil
+	})
+	return found, err
 }
 
 // SmallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.

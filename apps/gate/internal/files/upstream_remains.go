@@ -1,10 +1,13 @@
 package files
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -25,6 +28,7 @@ func mayRemain(folders []string, why error) error {
 func (u UpstreamFolders) recordRemains(ctx context.Context, p rows.Place, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		t.PutRemains(p.Holder, folder, rows.FailedDeletion)
+		journal.RecordClaim(t, t.ClaimOn(p.Holder, folder), rows.Left, u.Now())
 		return nil
 	})
 	if err != nil {
@@ -43,12 +47,20 @@ func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) erro
 		return nil
 	}
 
+	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.Claim { return reservedClaims(t, passport) })
+	return errors.Join(err, claimsError(claims), u.checkRemains(ctx, passport))
+}
+
+// checkRemains is Remains for the folders under rows.PrefixRemains.
+func (u UpstreamFolders) checkRemains(ctx context.Context, passport registry.ID) error {
 	var folders, settled []string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		for _, e := range t.RemainsOf(passport) {
-			if !t.Account(passport).Erasing && t.FolderInUse(e.Key) {
+			switch erasing := t.Account(passport).Erasing; {
+			case erasing && e.Value == rows.LeftByMove: // the erase must still delete it, since a listing may hide the leftovers
+			case !erasing && t.FolderInUse(e.Key):
 				settled = append(settled, e.Key)
-			} else {
+			default:
 				folders = append(folders, e.Key)
 			}
 		}
@@ -69,7 +81,7 @@ func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) erro
 	}
 	err = u.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		for _, folder := range settled {
-			t.ForgetRemains(passport, folder)
+			journal.ReleaseFolder(t, passport, folder, u.Now())
 		}
 		return nil
 	})
@@ -100,7 +112,11 @@ func (u UpstreamFolders) ForgetRemains(ctx context.Context, passport registry.ID
 		}
 		for _, e := range t.RemainsOf(passport) {
 			folders = append(folders, e.Key+"/")
-			t.ForgetRemains(passport, e.Key)
+			journal.ReleaseFolder(t, passport, e.Key, u.Now())
+		}
+		for _, c := range reservedClaims(t, passport) {
+			folders = append(folders, cmp.Or(c.Name, "a folder whose name was lost"))
+			journal.RecordClaim(t, c, rows.Released, u.Now())
 		}
 		return nil
 	})

@@ -25,6 +25,7 @@ import (
 //
 //	<grant> [<provider> <successor>]
 //	cancel 0 <grant> - strand-gone
+//	cancel <counter> <folder> <passport> <state of a claim>
 //	<kind> <counter> <subject> <name> <version>
 //
 // A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/parties"
@@ -145,6 +146,9 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 					"choose another id"+orUnassign, id, t.Folder(p.Path))
 			}
 			path = p.Path
+			if files.IsInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
+				return ps.claim(t, passport, folder)
+			}
 			return nil
 		}
 
@@ -156,6 +160,9 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 				folder)
 		}
+		if err := ps.claim(t, passport, folder); err != nil {
+			return err
+		}
 		t.ForgetRemains(passport, folder)
 
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
@@ -166,6 +173,21 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 		return ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
 	})
 	return Mapped{Path: path, Folder: folder}, err
+}
+
+// claim writes to the journal that a folder at the upstream is a passport's, unless the journal has given it to another.
+func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
+	if !ps.Moves.Upstream {
+		return nil
+	}
+
+	if rival, found := t.RivalClaim(passport, folder); found {
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder that may still have files of an earlier customer, "+
+			`whose alias in the log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
+			orUnassign, folder, rival.Customer)
+	}
+	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.Assigned, ps.Now())
+	return nil
 }
 
 func checkFolder(folder string) error {
@@ -218,16 +240,18 @@ const notRemoved = `the place has live grants, and was not removed: %v. To stop 
 // The journal gets a deletion and a purge, which every release replays without contacting the upstream.
 func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 	p, err := ps.placeAt(ctx, path)
+	if errors.Is(err, vault.NotFound) {
+		return ps.releaseClaims(ctx, strings.Trim(path, "/"), err)
+	}
 	if err != nil {
 		return err
 	}
 
 	err = ps.Store.View(ctx, func(t *rows.Txn) error {
-		if !t.IsLeftByMove(p) {
-			return nil
+		if t.IsLeftByMove(p) {
+			return errLeftovers(t.Folder(p.Path))
 		}
-		return grant.Errorf(vault.Conflict, "the holder has moved away, and %s may still have some of their files, which nobody else "+
-			`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, t.Folder(p.Path))
+		return nil
 	})
 	if err != nil {
 		return err
@@ -251,7 +275,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
 			}
 
-			t.ForgetRemains(p.Holder, t.Folder(p.Path))
+			journal.ReleaseFolder(t, p.Holder, t.Folder(p.Path), ps.Now())
 			done = ps.Trash.DropPlace(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
@@ -264,4 +288,27 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 		}
 	}
 	return nil
+}
+
+func errLeftovers(folder string) error {
+	return grant.Errorf(vault.Conflict, "the holder has moved away, and %s may still have some of their files, which nobody else "+
+		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
+}
+
+// releaseClaims is UnassignAt for a folder without a place. It returns notFound if no claim reserves the folder.
+func (ps *Set) releaseClaims(ctx context.Context, folder string, notFound error) error {
+	return ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
+		result := notFound
+		for _, c := range t.ReservedClaimsIn(folder) {
+			if c.Folder != rows.FolderAlias(folder) || checkFolder(folder) != nil {
+				continue
+			}
+			if c.State == rows.Left {
+				return errLeftovers(folder)
+			}
+			journal.RecordClaim(t, c, rows.Released, ps.Now())
+			result = nil
+		}
+		return result
+	})
 }

@@ -208,12 +208,15 @@ func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 // holders' places. copied is empty unless the deletion ends a move, which deletes no file at an upstream: see RemoveCopied.
 func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
 	var p rows.Place
-	var movedAway bool
+	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
-		movedAway = t.Get(rows.PrefixPlace+path, &p) && p.Deleted != "" && t.IsLeftByMove(p)
+		if t.Get(rows.PrefixPlace+path, &p) && p.Deleted != "" {
+			_, hasNewOwner := t.RivalClaim(p.Holder, t.Folder(p.Path))
+			keepFolder = hasNewOwner || t.IsLeftByMove(p)
+		}
 		return nil
 	})
-	if err != nil || p.Holder != holder || p.ID != id || movedAway {
+	if err != nil || p.Holder != holder || p.ID != id || keepFolder {
 		return err
 	}
 	if err := ps.Moves.Folders.AllowDeletion(ctx, p); err != nil {
@@ -285,6 +288,9 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 			t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
 		}
 
+		if done && by == journal.ByMove && t.IsLeftByMove(p) {
+			journal.RecordClaim(t, t.ClaimOn(p.Holder, t.Folder(p.Path)), rows.Left, ps.Now())
+		}
 		if by == journal.ByProvider {
 			trash.MarkRemoved(t, p.Holder)
 		}

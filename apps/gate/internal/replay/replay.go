@@ -30,8 +30,8 @@ import (
 // entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
 // upstream storage server.
 //
-// An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
-// place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
+// An ending, which revokes or replaces a grant, is applied at once, and so is a claim on a folder. Other entries name their
+// subject (a place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type Replayer struct {
 	store   rows.Store
 	trash   *trash.Bin
@@ -66,13 +66,20 @@ func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
 	return cmp.Or(err, badLine)
 }
 
-// read applies an ending, and passes any other entry to m.
+// read applies an ending or a claim, and passes any other entry to m.
 func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	if len(r.Stored) > 0 && r.Stored[e.String()] {
 		return nil
+	}
+	if claim, ok := e.Claim(); ok {
+		changed, err := journal.ReplayClaim(ctx, r.store, claim)
+		if changed {
+			r.Others++
+		}
+		return err
 	}
 	if e.Kind != journal.EntryEndGrant {
 		return m.addEntry(e)

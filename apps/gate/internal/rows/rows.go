@@ -80,6 +80,8 @@ const (
 	PrefixStripped       = "y/"  // + name of an erased customer's grant: when retention next checks it
 	PrefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the place's strand must still be accepted again
+	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: Claim
+	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: the Claim, while it is reserved
 	PrefixFolderPath     = "zf/" // + such a folder: the path
 	PrefixInvitationID   = "zi/" // + id of an invitation: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position

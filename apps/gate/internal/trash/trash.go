@@ -172,6 +172,12 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 
 		t.Delete(key)
 		if d.Name == "" {
+			if _, found := t.RivalClaim(holder, t.Folder(p.Path)); found {
+				return grant.Errorf(vault.Conflict, "the provider has given this folder to somebody else")
+			}
+			if c := t.ClaimOn(holder, t.Folder(p.Path)); c.State != "" {
+				journal.RecordClaim(t, c, rows.Assigned, tr.Now())
+			}
 			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
 			tr.UndeletePlace(t, p)
 			return nil

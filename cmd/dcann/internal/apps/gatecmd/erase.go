@@ -70,7 +70,7 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 	}
 	if done.Remains != "" {
 		return registry.Errorf(registry.Conflict, "the erase is not complete: %s. "+
-			"Delete everything under these paths at the upstream, and run the command again with --files-deleted", done.Remains)
+			"Delete the customer's folders at the upstream, and run the command again with --files-deleted", done.Remains)
 	}
 	if len(done.Confirmed) > 0 {
 		o.Say("you have confirmed the deletion of %s at the upstream", strings.Join(done.Confirmed, ", "))

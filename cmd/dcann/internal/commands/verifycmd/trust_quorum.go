@@ -78,8 +78,9 @@ type quorums struct {
 	statedNames map[string]string // by key
 }
 
-// ownIsWeaker reports whether some of the witnesses in rest, with those that have signed, make a quorum only in the operator's file.
-// ownSigned and statedSigned have the latter by each file's names.
+// ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It tries the
+// witnesses chosen so far with each subset of rest. The two files may name a witness differently, so the chosen witnesses are in
+// ownSigned under the operator's names, and in statedSigned under the registry's.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

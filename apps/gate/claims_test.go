@@ -1,0 +1,279 @@
+package gate_test
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// claimScene has a gate in front of an upstream with an existing folder, and Carol, who is no customer yet. The upstream hides
+// one file of that folder, so a move leaves it behind.
+type claimScene struct {
+	*backupScene
+	server *contractServer
+	folder string
+	carol  gatetest.Passport
+	saved  bytes.Buffer // a backup
+}
+
+// withEachFolder runs a test with a folder whose name is a valid path, and with one whose name is not.
+func withEachFolder(t *testing.T, test func(*claimScene)) {
+	for _, folder := range []string{"accounts/4711", "carol@example.org"} {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				server := &contractServer{mistake: hidesDotFiles, recursive: true,
+					files: map[string]string{"/" + folder + "/.hidden": "x", "/" + folder + "/old.txt": "x", "/accounts/1/a": "x"}}
+				s := &claimScene{server: server, folder: folder, backupScene: &backupScene{scene: newScene(t, func(c *gate.Config) {
+					c.Upstream = upstreamOf(t, server)
+					c.Revocations = filepath.Join(t.TempDir(), "revocations")
+				})}}
+				s.carol = s.Passport()
+				test(s)
+			})
+		})
+	}
+}
+
+func (s *claimScene) assign(p gatetest.Passport, folder string) error {
+	return errOf(s.vault.Gate.AddPlace(s.Context(), p.ID, "mail", folder))
+}
+
+func (s *claimScene) carolMovesAway() {
+	path := must(s.vault.Gate.AddPlace(s.Context(), s.carol.ID, "mail", s.folder)).Path
+	s.noError(s.carol.At(s.vault).DeleteMoved(s.Context(), "mail", path, []string{"old.txt"}, vault.CopiedAll))
+}
+
+func (s *claimScene) erase(id registry.ID) error {
+	return errOf(s.vault.Gate.Customers().Erase(s.Context(), id))
+}
+
+func (s *claimScene) filesLeft() int { return s.server.count("/" + s.folder + "/") }
+
+func (s *claimScene) backUp() {
+	s.saved.Reset()
+	s.noError(s.vault.Gate.Backup(s.Context(), &s.saved, true))
+}
+
+func (s *claimScene) journalText() string {
+	return string(must(os.ReadFile(s.vault.Config.Revocations)))
+}
+
+// restoreWith restores the backup on a new machine.
+func (s *claimScene) restoreWith(journals ...string) {
+	s.noError(s.vault.Gate.Close())
+	s.Pass(time.Minute)
+	s.vault.Config.Rows = nil
+	s.vault.Config.Revocations = filepath.Join(s.TempDir(), "revocations")
+	s.Stores(&s.vault.Config)
+	must(s.restore(s.saved.Bytes(), journals...))
+	s.noError(s.vault.Gate.Promote(s.Context()))
+	s.Pass(time.Minute)
+	s.Refresh()
+}
+
+// wantReserved expects that nobody else gets the folder, its parent or a subfolder.
+func (s *claimScene) wantReserved() {
+	s.Helper()
+	parent, _, _ := strings.Cut(s.folder, "/")
+	for _, folder := range []string{s.folder, parent, s.folder + "/inside"} {
+		err := s.assign(s.Passport(), folder)
+		s.wantReason(vault.Conflict, err)
+		s.contains(err.Error(), gate.Alias(s.carol.ID))
+	}
+}
+
+func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
+	for _, moved := range []bool{false, true} {
+		t.Run(fmt.Sprint("moved ", moved), func(t *testing.T) {
+			withEachFolder(t, func(s *claimScene) {
+				s.backUp()
+				s.noError(s.assign(s.carol, s.folder))
+				if moved {
+					s.carolMovesAway()
+				}
+				s.carol.AddStrand(s.vault, "photos", registry.Granted, gatetest.Purchases) // a folder that the gate creates
+				journal := s.journalText()
+				s.notContains(journal, filepath.Base(s.folder)+" ")
+				s.notContains(journal, string(s.carol.ID))
+
+				s.restoreWith(journal)
+				s.wantReserved()
+				s.noError(s.assign(s.Passport(), "accounts/1"))
+				s.contains(fmt.Sprint(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
+				if moved {
+					s.wantReason(vault.Conflict, s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+				}
+
+				s.equal("the customer is known", must(s.vault.Gate.Customers().Erase(s.Context(), s.carol.ID)), true)
+				s.equal("files", s.filesLeft(), 0)
+				s.equal("files in created folders", s.server.count("/s/"), 1) // Alice's
+				s.equal("the neighbour's files", s.server.count("/accounts/1/"), 1)
+
+				// The erasure has released the folder, whichever journal is replayed first.
+				s.restoreWith(s.journalText(), journal)
+				s.noError(s.assign(s.Passport(), s.folder))
+			})
+		})
+	}
+}
+
+func TestEraseOfKnownCustomerDeletesLostFolder(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.backUp()
+		s.noError(s.assign(s.alice, s.folder))
+		s.restoreWith(s.journalText())
+		s.noError(s.erase(s.alice.ID))
+		s.equal("files of others", s.server.count("/"), 1)
+	})
+}
+
+func TestLostAssignmentCanBeRepeatedOrUndone(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.backUp()
+		s.noError(s.assign(s.carol, s.folder))
+		journal := s.journalText()
+
+		s.restoreWith(journal)
+		s.noError(s.assign(s.carol, s.folder))
+		s.equal("orphans", len(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), 0)
+
+		s.restoreWith(journal)
+		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.wantReason(vault.NotFound, s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 2)
+		s.noError(s.assign(s.alice, s.folder))
+	})
+}
+
+func TestAssignmentUndoneAfterBackupReservesNothing(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.backUp()
+		s.noError(s.assign(s.carol, s.folder))
+		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		lines := strings.Split(s.journalText(), "\n")
+		slices.Reverse(lines[1:])
+
+		s.restoreWith(strings.Join(lines, "\n"))
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 2)
+		s.noError(s.assign(s.alice, s.folder))
+	})
+}
+
+// The machine is lost after the erasure has reached the journal, but before the upstream has deleted the folder.
+func TestReplayedErasureKeepsUndeletedFolderReserved(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.carolMovesAway()
+		s.backUp()
+		s.server.with(func() {
+			s.server.refuses = func(method, path string) int {
+				if method == "DELETE" && strings.HasPrefix(path, "/"+s.folder) {
+					return http.StatusInternalServerError
+				}
+				return 0
+			}
+		})
+		s.errorIs(s.erase(s.carol.ID), vault.UpstreamFailed)
+
+		s.restoreWith(s.journalText())
+		s.server.with(func() { s.server.refuses = nil })
+		s.wantReserved()
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 0)
+		s.noError(s.assign(s.alice, s.folder))
+	})
+}
+
+func TestEraseReportsLostFolderThatItCannotFind(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.backUp()
+		s.carolMovesAway()
+		s.restoreWith(s.journalText())
+		s.server.with(func() {
+			s.server.refuses = func(method, path string) int {
+				if method == "GET" && path == "/" {
+					return http.StatusForbidden
+				}
+				return 0
+			}
+		})
+
+		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemain)
+		s.wantReserved()
+		s.equal("confirmed folders", len(must(s.vault.Gate.Customers().ConfirmDeleted(s.Context(), s.carol.ID))), 1)
+		s.noError(s.erase(s.carol.ID))
+		s.noError(s.assign(s.alice, s.folder))
+	})
+}
+
+// The folder was taken from Carol after the backup, which only the journal knows.
+func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.noError(s.assign(s.carol, s.folder))
+		s.backUp()
+		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.restoreWith()
+
+		for range 2 {
+			err := s.erase(s.carol.ID)
+			s.errorIs(err, gate.ErrFilesMayRemain)
+			s.contains(err.Error(), s.folder+"/")
+			s.equal("files", s.filesLeft(), 2)
+		}
+		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(s.Context(), s.carol.ID)))
+		s.wantReserved()
+
+		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.erase(s.carol.ID))
+		s.noError(s.assign(s.Passport(), s.folder))
+		s.equal("files", s.filesLeft(), 2)
+	})
+}
+
+func TestEraseAfterRestoreWithoutJournalDeletesFoldersOfKnownOwner(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.noError(s.assign(s.carol, s.folder))
+		s.backUp()
+		s.restoreWith()
+
+		s.noError(s.assign(s.carol, s.folder))
+		s.noError(s.erase(s.carol.ID))
+		s.noError(s.erase(s.alice.ID)) // the gate has created her folder
+		s.equal("files of others", s.server.count("/"), 1)
+	})
+}
+
+// The restore brings Carol's deleted place back into the trash, although its folder has a new owner by now.
+func TestRevivedPlaceDoesNotReachItsFoldersNextOwner(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.noError(s.assign(s.carol, s.folder))
+		s.backUp()
+		s.noError(s.vault.Gate.RemovePlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.Customers().Purge(s.Context(), s.carol.ID))
+		s.noError(s.assign(s.alice, s.folder))
+		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
+
+		// The journal has no entry if the place's time in the trash has merely expired.
+		s.restoreWith(regexp.MustCompile(`(?m)^purge .*`).ReplaceAllString(s.journalText(), ""))
+		carol := s.carol.At(s.vault)
+		deleted := must(carol.Deleted(s.Context()))[0]
+		s.wantReason(vault.Conflict, carol.Undelete(s.Context(), deleted.ID))
+		s.noError(carol.DeletePlace(s.Context(), "mail", deleted.Path))
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 1)
+		s.noError(s.assign(s.alice, s.folder))
+	})
+}

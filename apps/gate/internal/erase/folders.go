@@ -1,0 +1,67 @@
+package erase
+
+import (
+	"context"
+	"path"
+
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file deletes an erased customer's folders at an upstream.
+
+// deleteReservedFolders deletes the folders that claims reserve for a passport, and reports whether it has found any.
+func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Deleter, passport registry.ID) (found bool, _ error) {
+	folders, err := er.Upstream.ReservedFolders(ctx, passport)
+	if err != nil {
+		return false, err
+	}
+
+	for _, folder := range folders {
+		var inUse bool
+		err := er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+			inUse = t.FolderInUse(folder)
+			if inUse && !t.Account(passport).Erasing { // a gate of 0.21.0 has assigned it to somebody else
+				journal.ReleaseFolder(t, passport, folder, er.Now())
+			}
+			return nil
+		})
+		if err == nil && !inUse {
+			err = er.deleteFolder(ctx, deleter, rows.Place{Holder: passport, Path: folder})
+		}
+		if err != nil {
+			return true, err
+		}
+	}
+	return len(folders) > 0, nil
+}
+
+// deleteFolder deletes the folder of a place. If the folder may be somebody else's, it reserves the folder instead, and
+// UpstreamFolders.Remains asks the provider to decide.
+func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Place) error {
+	if !deleter.AtUpstream() {
+		return nil
+	}
+
+	var keep bool
+	err := er.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		folder := t.Folder(p.Path)
+		c := t.ClaimOn(p.Holder, folder)
+		createdForHolder := files.Origin{Provider: er.Provider.ID, Customer: c.Customer}.Matches(path.Base(folder))
+		_, hasRival := t.RivalClaim(p.Holder, folder)
+		keep = hasRival || !createdForHolder && files.IsInDoubt(t, c, p.Created)
+
+		passedOn := hasRival && c.State == rows.Released // the journal shows that the folder has a new owner
+		if keep && !passedOn && c.Name == "" {
+			c.Name = folder
+			journal.RecordClaim(t, c, rows.Doubted, er.Now())
+		}
+		return nil
+	})
+	if err != nil || keep {
+		return err
+	}
+	return deleter.DeleteFolder(ctx, p)
+}

@@ -1,0 +1,82 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file handles the folders whose rows a restore has lost or revived: see rows/claims.go.
+
+// IsInDoubt reports whether a journal was missing after the last record of a claim. That journal may have given the folder to
+// somebody else. created is when the folder's place was created, or 0.
+func IsInDoubt(t *rows.Txn, c rows.Claim, created int64) bool {
+	journalMissed := rollback.ReadHistory(t).PurgeHoldStart()
+	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
+	return c.State == rows.Doubted || journalMissed != 0 && lastRecord <= journalMissed
+}
+
+// reservedClaims returns the claims that reserve a folder for a passport.
+func reservedClaims(t *rows.Txn, passport registry.ID) []rows.Claim {
+	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.Claim) bool { return !c.Reserved })
+}
+
+// ReservedFolders returns the folders that claims reserve for a passport. It omits a folder whose name it cannot find, and
+// Remains then reports that claim.
+func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+	if u.Vault == nil {
+		return nil, nil
+	}
+
+	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.Claim { return reservedClaims(t, passport) })
+	for _, c := range claims {
+		if c.Name == "" {
+			c.Name = u.findFolder(ctx, c.Folder)
+		}
+		if c.Name != "" {
+			folders = append(folders, c.Name)
+		}
+	}
+	return folders, err
+}
+
+// findFolder returns the folder with this alias, or "" if the upstream does not list it. It lists only the folder's parents.
+func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
+	dir := ""
+	for wanted := range rows.PathsIn(alias + "/") {
+		matches := func(path string) bool { return rows.FolderAlias(strings.TrimSuffix(path, "/")) == wanted }
+		var err error
+		dir, err = u.Vault.FindFolder(ctx, dir, matches)
+		if err != nil { // the gate may have no rights there
+			u.Trial.log.Warn("cannot search the upstream for a folder that a restore has lost", "error", err)
+		}
+		if dir == "" {
+			return ""
+		}
+	}
+	return strings.TrimSuffix(dir, "/")
+}
+
+// claimsError returns ErrMayRemain for each reserved claim that an erasure has left, or nil if there is none.
+func claimsError(claims []rows.Claim) error {
+	var errs []error
+	for _, c := range claims {
+		if c.Name == "" {
+			errs = append(errs, fmt.Errorf("%w in a folder whose name was lost in a restore, and that the gate does not find in the "+
+				"upstream's listings: your own records show which folder you have assigned to this customer", ErrMayRemain))
+		} else {
+			errs = append(errs, mayRemain([]string{c.Name}, errInDoubt))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+var errInDoubt = errors.New("the gate has lost writes, and cannot tell whether that folder is still this customer's. " +
+	`If it is somebody else's, keep it, and run "dcann gate place remove --keep-files" for it`)
