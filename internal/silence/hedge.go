@@ -1,5 +1,5 @@
 // Package silence limits the wait for a party that does not answer, without failing one that is only slow. Hedge
-// is for a question that any of several nodes can answer. Watch and Transport are for a call that may take any time.
+// is for a question that any of several nodes can answer. Watch, Transport and Idle are for a call that may take any time.
 package silence
 
 import (

@@ -11,9 +11,9 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/dcann/dcann/apps/connector/api"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -21,31 +21,25 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// silence is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
-const silence = 3 * api.DefaultStall
+// stallLimit is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
+const stallLimit = 3 * api.DefaultStall
 
 // get sends a request, and calls take if the status is 200. Otherwise it returns the API's Problem. A non-nil error ends
 // the whole run. A response with an unexpected media type is assumed to come from a proxy.
 func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	take func(*http.Response) error) (*api.Problem, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	silent := time.AfterFunc(silence, cancel)
-	defer silent.Stop()
-
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+r.Secret)
-	answer, err := r.Transport.RoundTrip(request)
+	answer, err := silence.Idle{Next: r.Transport, Limit: stallLimit, Stalled: silence.Error(stallLimit)}.RoundTrip(request)
 	if err != nil {
 		return nil, r.gone(err)
 	}
 	defer answer.Body.Close()
 
 	if answer.StatusCode == http.StatusOK && strings.HasPrefix(answer.Header.Get("Content-Type"), mediaType) {
-		answer.Body = watched{answer.Body, silent}
 		return nil, take(answer)
 	}
 
@@ -65,16 +59,6 @@ func (r *run) gone(err error) error {
 	return grant.Errorf(vault.Unreachable, "no complete response came from the connector at %s: %v. "+
 		"Run the export again once it is up",
 		r.API, err)
-}
-
-type watched struct {
-	io.ReadCloser
-	silent *time.Timer
-}
-
-func (w watched) Read(p []byte) (int, error) {
-	w.silent.Reset(silence)
-	return w.ReadCloser.Read(p)
 }
 
 // list returns all customers, grouped by vault provider.

@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
@@ -119,16 +119,15 @@ func runFetchGet(ctx context.Context, opts *fetchGetOptions) error {
 
 // printFile copies a file to the output. The vault may be silent for --timeout at a time.
 func printFile(ctx context.Context, s *program.Session, access *company.Access, address string) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return errtag.Usage(err)
 	}
 
-	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)) })
-	defer silence.Stop()
-	answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
+	transport := silence.Idle{Next: access.Client().Transport, Limit: s.Timeout,
+		Broken:  func(_ string, err error) error { return unreached(err) },
+		Stalled: fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
+	answer, err := transport.RoundTrip(r) // the client would put the URL into each error
 	if err != nil {
 		return unreached(err)
 	}
@@ -137,24 +136,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	}
 	defer answer.Body.Close()
 
-	return s.PrintContent(watchedBody{answer.Body, silence, s.Timeout})
-}
-
-// watchedBody runs the timeout only while it waits for the vault. A slow reader of the output does not trigger it.
-type watchedBody struct {
-	body     io.Reader
-	silence  *time.Timer
-	patience time.Duration
-}
-
-func (w watchedBody) Read(p []byte) (int, error) {
-	w.silence.Reset(w.patience)
-	defer w.silence.Stop()
-	n, err := w.body.Read(p)
-	if err != nil && err != io.EOF {
-		err = unreached(err)
-	}
-	return n, err
+	return s.PrintContent(answer.Body)
 }
 
 // unreached gives a network error the reason vault.Unreachable. An error that has a reason keeps it.

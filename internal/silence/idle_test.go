@@ -1,4 +1,4 @@
-package holder
+package silence
 
 import (
 	"context"
@@ -37,21 +37,21 @@ func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // The timeout is a minute. The caller's own pauses of an hour must not count towards it.
-func TestStallGuardTimesOutSilentGateButNotSlowCaller(t *testing.T) {
-	for gatePause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
+func TestIdleTimesOutSilentServerButNotSlowCaller(t *testing.T) {
+	for serverPause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
 			pipe := func(r io.Reader) io.Reader { return slowReader{r, t.Context(), time.Hour} }
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
 			var text []byte
-			answer, err := stallGuard{slowEcho(gatePause), time.Minute, "limit"}.RoundTrip(r)
+			answer, err := Idle{Next: slowEcho(serverPause), Limit: time.Minute, Stalled: Error(time.Minute)}.RoundTrip(r)
 			if err == nil {
 				defer answer.Body.Close()
 				text, err = io.ReadAll(pipe(answer.Body))
 			}
 
 			completed := err == nil && string(text) == "shoes"
-			if completed != passes {
-				t.Errorf("gate pauses for %v: got %q, %v; want a complete transfer: %t", gatePause, text, err, passes)
+			if completed != passes || !passes && !Is(err) {
+				t.Errorf("server pauses for %v: got %q, %v; want a complete transfer: %t", serverPause, text, err, passes)
 			}
 		})
 	}
