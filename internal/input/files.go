@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
+	"regexp"
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
@@ -15,8 +16,16 @@ import (
 // TrustFile reads a trust file, and does not parse it. Its words have no blanks, so all blanks are plain.
 func TrustFile(path string) ([]byte, error) {
 	text, err := ReadFile(path, proof.MaxTrust)
-	return PlainSpaces(text), err
+	if err != nil {
+		return nil, err
+	}
+	if err := CheckUTF8(commentLine.ReplaceAll(text, nil)); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return PlainSpaces(text), nil
 }
+
+var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
 // Statement reads a file with one signed statement, which may have been broken into lines or put in quotes.
 func Statement(path string) ([]byte, error) {

@@ -4,26 +4,25 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// However a text was saved, it is read as UTF-8 with \n and without trailing spaces. Guessed returns the line at which the
-// reader had to guess the encoding, or 0.
+// However Unicode text was saved, it is read as UTF-8 with \n and without trailing spaces.
 func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
 	tests := map[string]encoding.Encoding{
 		"UTF-8":              unicode.UTF8,
 		"UTF-8 with mark":    unicode.UTF8BOM,
-		"Windows-1252":       charmap.Windows1252,
 		"UTF-16LE with mark": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE with mark": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	}
@@ -34,33 +33,37 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := NewReader(iotest.HalfReader(strings.NewReader(file)))
-			got, err := r.ReadAll("f", 1<<20)
+			got, err := NewReader(iotest.OneByteReader(strings.NewReader(file))).ReadAll("f", 1<<20)
 			if string(got) != want || err != nil {
 				t.Errorf("%s with the line end %q: got %.40q, %v, want %.40q", name, end, got, err, want)
-			}
-
-			guessed := 0
-			if name == "Windows-1252" {
-				guessed = 3 // the first line that is not ASCII
-			}
-			if len(end) <= 2 && r.Guessed() != guessed {
-				t.Errorf("%s: guessed at line %d, want %d", name, r.Guessed(), guessed)
 			}
 		}
 	}
 }
 
-// Excel saves "CSV" as Windows-1252 without a mark, so the first letter that shows the encoding can come late. A library that
-// decides by the first kilobyte, such as charset.NewReader, misreads one of these two lists.
-func TestReaderReadsLateUmlautInExcelCSV(t *testing.T) {
+// No code page is assumed. Its bytes are refused in a value, and ignored in a comment.
+func TestOnlyValuesMustBeUTF8(t *testing.T) {
 	t.Parallel()
-	rows := "name;city\r\n" + strings.Repeat("Smith;Leeds\r\n", 500)
-	for last, wantGuessed := range map[string]int{"M\xfcller;K\xf6ln": 502, "Müller;Köln": 0} {
-		r := NewReader(strings.NewReader(rows + last))
-		got, err := r.ReadAll("customers.csv", 1<<20)
-		if err != nil || !bytes.HasSuffix(got, []byte("\nMüller;Köln")) || r.Guessed() != wantGuessed {
-			t.Errorf("%q: got the error %v, and a guess at line %d; want Müller, and %d", last, err, r.Guessed(), wantGuessed)
+	trust := func(text string) error {
+		path := filepath.Join(t.TempDir(), "trust.txt")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := TrustFile(path)
+		return err
+	}
+	if err := trust("  # M\xfcller\nquorum none\n"); err != nil {
+		t.Errorf("a comment in a trust file: %v", err)
+	}
+
+	_, inJSON := JSON([]byte("[\n\"M\xfcller\"]"))
+	for name, err := range map[string]error{
+		"a trust file": trust("# ours\nquorum M\xfcller\n"),
+		"JSON":         inJSON,
+		"Unmarshal":    Unmarshal([]byte("{\n\"A\": \"M\xfcller\"}"), new(struct{ A string })),
+	} {
+		if err == nil || !strings.HasSuffix(err.Error(), "line 2 is not UTF-8: save the file as UTF-8") {
+			t.Errorf("%s: got %v, want an error that line 2 is not UTF-8", name, err)
 		}
 	}
 }
@@ -77,9 +80,8 @@ func TestReaderRefusesUTF32AndUnmarkedUTF16(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const want = "f: line 1 has a zero byte, as in UTF-32 or in UTF-16 without a byte order mark: save the file as UTF-8"
-		if got, err := Text(file, "f"); err == nil || err.Error() != want {
-			t.Errorf("%s: got %q, %v, want %q", name, got, err, want)
+		if got, err := Text(file, "f"); !errors.Is(err, errNotText) {
+			t.Errorf("%s: got %q, %v, want %v", name, got, err, errNotText)
 		}
 	}
 }
@@ -93,8 +95,7 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 		"a":                              "a",
 		"\xef\xbb\xbf":                   "",
 		"\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb",
-		"%PDF":                           "%PDF",
-		"a\xe9":                          "aé",
+		"a\xe9 \r\n":                     "a\xe9\n",
 	}
 
 	for saved, want := range texts {
@@ -104,19 +105,9 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 		}
 	}
 
-	// Each value is the start of the error.
-	binaries := map[string]string{
-		"PK\x03\x04…": "f: it is a workbook",
-		"%PDF-1.7":    "f: it is a PDF",
-		`{\rtf1`:      "f: it is rich text",
-		"a line of ordinary length\nb\x00\x00\x00\x00": "f: line 2 has a zero byte",
-	}
-
-	for saved, want := range binaries {
-		got, err := NewReader(iotest.OneByteReader(strings.NewReader(saved))).ReadAll("f", 100) // as from a slow pipe
-		_, isNotText := errors.AsType[NotText](err)
-		if !isNotText || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%q: got %q, %v, want a NotText error that starts with %q", saved, got, err, want)
+	for _, saved := range []string{"PK\x03\x04\x14\x00", "a line of ordinary length\nb\x00\x00\x00\x00"} {
+		if got, err := Text([]byte(saved), "f"); !errors.Is(err, errNotText) {
+			t.Errorf("%q: got %q, %v, want %v", saved, got, err, errNotText)
 		}
 	}
 }
@@ -167,11 +158,11 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 	// Each value is the start of the wanted error.
 	tests := map[string]string{
 		" ":                         "the input is empty",
-		"{\n“operator”: 1}":         "line 2: expected JSON: the typographic quote “ (U+201C)",
-		"{\n\"urls\": [\"a\", ]}":   "line 2: expected JSON: no comma follows the last item",
-		"{\n\n// ours\n}":           "line 3: expected JSON: it has no comments",
-		"{\n\"urls\": [":            "line 2: expected JSON: the text ends too early",
-		"{\n\"Operator\": \"a\"}":   `line 2: unknown member "Operator": did you mean operator?`,
+		"{\n“operator”: 1}":         "line 2: expected JSON: invalid character '“'",
+		"{\n\"urls\": [\"a\", ]}":   "line 2: expected JSON: invalid character ']'",
+		"{\n\n// ours\n}":           "line 3: expected JSON: invalid character '/'",
+		"{\n\"urls\": [":            "line 2: expected JSON: unexpected EOF",
+		"{\n\"Operator\": \"a\"}":   `line 2: unknown member "Operator"`,
 		"{\n\"urls\": \"https:/\"}": `line 2: "urls": expected a list`,
 	}
 
@@ -188,11 +179,11 @@ func FuzzText(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, saved []byte) {
 		text, err := Text(saved, "f")
-		if _, isNotText := errors.AsType[NotText](err); err != nil && !isNotText {
-			t.Fatalf("Text: got %v, want success or NotText", err)
+		if err != nil && !errors.Is(err, errNotText) {
+			t.Fatalf("Text: got %v, want success or %v", err, errNotText)
 		}
-		if !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {
-			t.Fatalf("Text = %q, want valid UTF-8 without CR, NUL or trailing spaces", text)
+		if utf8.Valid(saved) && !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {
+			t.Fatalf("Text = %q, want no damaged letter, CR, NUL or trailing space", text)
 		}
 		_ = Unmarshal(text, new(struct{ A []int }))
 		_, _ = Certificates(saved, "f")

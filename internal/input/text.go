@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"unicode/utf8"
 
 	"github.com/dcann/dcann/internal/hostfs"
 )
@@ -36,11 +37,26 @@ func tooLong(name string, limit int) error {
 
 // Text is ReadAll for the bytes of a file.
 func Text(saved []byte, name string) ([]byte, error) {
-	return NewReader(bytes.NewReader(saved)).ReadAll(name, 3*len(saved)) // a byte of Windows-1252 becomes up to three
+	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // UTF-16 may grow by half
 }
 
+// CheckUTF8 returns an error that names the first line of text that is not UTF-8.
+func CheckUTF8(text []byte) error {
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		if !utf8.Valid(line) {
+			return NotUTF8(number)
+		}
+	}
+	return nil
+}
+
+// NotUTF8 is the error for a value in this line that is not UTF-8.
+func NotUTF8(line int) error { return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line) }
+
 // ReadAll returns the whole text, without blanks at the ends of its lines. A clean file comes back byte for byte. The
-// limit is in bytes of UTF-8. Errors begin with name.
+// limit is in bytes after decoding. Errors begin with name.
 func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err != nil {
@@ -53,6 +69,7 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	trimmed := text[:0]
 	for line := range bytes.Lines(text) {
 		content, ended := bytes.CutSuffix(line, []byte("\n"))
+		content = bytes.TrimLeft(content, "\ufeff") // files that were joined have several byte order marks
 		trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...)
 		if ended {
 			trimmed = append(trimmed, '\n')

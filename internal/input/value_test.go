@@ -43,10 +43,11 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 		"(<" + alice + ">),":                                alice,
 		strings.ToUpper(alice):                              alice,
 		"\u200e" + alice[:40] + "\u00ad\r\n  " + alice[40:]: alice,
-		strings.Replace(alice, "c", "с", 1):                 `!"с" (U+0441) as character 6`,
-		strings.Replace(alice, "k", "\u212a", 1):            "!(U+212A)",
-		alice + "#key":                                      `!"#" as character 70`,
-		alice[:21] + "…":                                    "!cut short",
+		"\x93" + alice + "\x94\xa0":                         alice, // quotes and a no-break space in Windows-1252
+		strings.Replace(alice, "c", "с", 1):                 "!the character U+0441",
+		strings.Replace(alice, "k", "\u212a", 1):            "!the character U+212A",
+		alice + "#key":                                      "!the character U+0023 '#'",
+		alice[:21] + "…":                                    "!the character U+2026 '…'",
 		alice + " " + alice:                                 "!has 138 characters",
 	})
 }

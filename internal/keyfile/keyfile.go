@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/crypto/ssh"
 
@@ -50,10 +51,13 @@ func Parse(file []byte) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
+	first, _, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
 	text = bytes.TrimSpace(input.PlainSpaces(text))
 	switch {
 	case len(text) == 0:
 		return Key{}, fmt.Errorf("%w: expected a key", cause.FileEmpty)
+	case bytes.HasPrefix(text, []byte(agentKeyword)) && !utf8.Valid(first):
+		return Key{}, errors.New("the path of the agent's socket is not UTF-8: save the file as UTF-8")
 	case bytes.HasPrefix(text, []byte(agentKeyword)):
 		return parseAgentKey(string(text))
 	case bytes.Contains(text, []byte("\n"+agentKeyword+" ")):

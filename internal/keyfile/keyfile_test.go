@@ -81,7 +81,7 @@ func TestAllFormatsGiveTheSameKey(t *testing.T) {
 		for name, file := range formats(key) {
 			saved := []string{file}
 			if !strings.HasSuffix(name, "DER") {
-				saved = append(saved, resaved(file))
+				saved = append(saved, resaved(file), "\xa0"+strings.ReplaceAll(file, "\n", "\xa0\r\n")) // in Windows-1252
 			}
 			for i, file := range saved {
 				got, err := Parse([]byte(file))
@@ -105,10 +105,11 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 
 	// Each key is the content of a file, and each value is a part of the wanted error.
 	tests := map[string]string{
-		"":                              "empty",
-		"hello":                         "unknown key format: expected PEM",
-		one["PKCS#8"][:60]:              "cut short",
-		one["PKCS#8"] + other["PKCS#8"]: "several",
+		"":                                  "empty",
+		"hello":                             "unknown key format: expected PEM",
+		"ssh-agent /home/m\xfcller/agent\n": "not UTF-8",
+		one["PKCS#8"][:60]:                  "cut short",
+		one["PKCS#8"] + other["PKCS#8"]:     "several",
 		one["public OpenSSH"] + other["public OpenSSH"]: "several",
 		block("CERTIFICATE", nil):                       `"CERTIFICATE"`,
 		block("ENCRYPTED PRIVATE KEY", nil):             "openssl pkey",

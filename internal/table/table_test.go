@@ -56,7 +56,10 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"spaces":                      {text: "$A   $D\n$B $D\n", want: "1:$A 2:$B"},
 		"the hint for Excel":          {text: "sep=^\r\na^b\r\nx^$A\r\n", want: "3:$A"},
 		"all in quotes":               {text: `"a";"b"` + "\n" + `"x ""y"";z"; "$A" `, want: "2:$A"},
-		"quotes in a cell":            {text: "a,b\n\"Big\" Joe,$A\n5\" disk,$B\n", want: "2:$A 3:$B"},
+		"spaces around quotes":        {text: "a, b, c\n1, \"Doe, J\", $A\n2,x,\"$B\" \n", want: "2:$A 3:$B"},
+		"joined files":                {text: "\ufeff\"$A\",x\n\ufeff\n\ufeff\"$B\",y\n", want: "1:$A 3:$B"},
+		"a list with a stray quote":   {text: "\"x\n$A\n$B\"\n", want: `1:"x 2:$A 3:$B"`},
+		"quotes in a cell":            {text: "a,b\nJoe \"Big\" Doe,$A\n5\" disk,$B\n", want: "2:$A 3:$B"},
 		"lines in a cell":             {text: "a,b\n\"x\n\ny\",$A\nz,$B\n", want: "2:$A 5:$B"},
 		"an identifier in a note":     {text: "a,b\n$A,\"was:\n$B\nsee, $B\"\n", want: "2:$A"},
 		"a title":                     {text: "Passport list;;\nmade;today;\n;;\nwho;name;city\n$A;x;y\n;;\n", want: "5:$A"},
@@ -83,22 +86,28 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 
 func TestBadTableErrorsNameTheCause(t *testing.T) {
 	tests := map[string]struct{ text, columnFlag, want string }{
-		"a workbook":         {text: "PK\x03\x04\x14\x00", want: "it is a workbook"},
-		"two columns":        {text: "buyer,seller\n$A,$B\n", want: "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
-		"id names no column": {text: "provider id,customer\n$A,$B\n", want: "cannot tell which column"},
-		"no column":          {text: "a,b\n1,2\n", want: "no column has identifiers up to line 2"},
-		"an unknown name":    {text: "a,who\n1,$A\n", columnFlag: "whom", want: "expected one of 1 (a), 2 (who)"},
-		"too far right":      {text: "a,who\n1,$A\n", columnFlag: "3", want: "there is no such column"},
-		"a name twice":       {text: "who,who\n$A,$B\n", columnFlag: "who", want: "several columns have this name"},
-		"an open quote":      {text: "a,b\n1,$A\n\"x,$B\n3,$A\n", want: `line 3: a cell begins with a quote (") that is not closed`},
-		"in the first row":   {text: "a,b\n\"x,$B\n3,$A\n", want: "line 2: a cell begins with a quote"},
-		"two stray quotes":   {text: "a,b\n1,$A\n\"x,$B\n\"y,$A\n", want: "line 3: a cell begins with a quote"},
-		"joined rows":        {text: "a,b\n\"x,$A\ny,$B\nz\",$A\n", want: "lines 2 to 4 look like separate rows"},
-		"ditto marks":        {text: "a;b\n$A;x\n$A;\"\n$B;\"\n", want: "lines 3 to 4 look like"},
-		"joined keys":        {text: "a,b\n1,$A\n2,$A\n3,\"$A\n4,$B\"\n", want: "lines 4 to 5 look like"},
-		"a joined header":    {text: "did,\"name\n$A,x\"\n$B,y\n", want: "lines 1 to 2 look like"},
-		"an endless cell":    {text: "a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", want: "line 3: a cell"},
-		"an endless line":    {text: "a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), want: "line 3 is too long"},
+		"a workbook":                     {text: "PK\x03\x04\x14\x00", want: "save a workbook as CSV"},
+		"a header that is not UTF-8":     {text: "K\xe4ufer,b\n$A,$B\n", columnFlag: "Käufer", want: "the header is not UTF-8"},
+		"text after a quote":             {text: "a,b\n\"Big\" Joe,$A\n2,$B\n", want: "line 2: a cell begins with a quote"},
+		"the same without a header":      {text: "\"Big\" Joe,$A\n2,$B\n", want: "line 1: a cell begins with a quote"},
+		"an open quote after a bare one": {text: "a,b,c\n$A,5\" disk,\"x\n$B,y,z\n", want: "line 2: a cell begins with a quote"},
+		"an open quote above no key":     {text: "a,b\n$A,\"x\n,y\n", want: "line 2: a cell begins with a quote"},
+		"endless empty lines in a cell":  {text: "a,b\n1,$A\n\"" + strings.Repeat("\n", maxRow), want: "line 3: the row has more than"},
+		"two columns":                    {text: "buyer,seller\n$A,$B\n", want: "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
+		"id names no column":             {text: "provider id,customer\n$A,$B\n", want: "cannot tell which column"},
+		"no column":                      {text: "a,b\n1,2\n", want: "no column has identifiers up to line 2"},
+		"an unknown name":                {text: "a,who\n1,$A\n", columnFlag: "whom", want: "expected one of 1 (a), 2 (who)"},
+		"too far right":                  {text: "a,who\n1,$A\n", columnFlag: "3", want: "there is no such column"},
+		"a name twice":                   {text: "who,who\n$A,$B\n", columnFlag: "who", want: "several columns have this name"},
+		"an open quote":                  {text: "a,b\n1,$A\n\"x,$B\n3,$A\n", want: `line 3: a cell begins with a quote (") but does not end with one`},
+		"in the first row":               {text: "a,b\n\"x,$B\n3,$A\n", want: "line 2: a cell begins with a quote"},
+		"two stray quotes":               {text: "a,b\n1,$A\n\"x,$B\n\"y,$A\n", want: "line 3: a cell begins with a quote"},
+		"joined rows":                    {text: "a,b\n\"x,$A\ny,$B\nz\",$A\n", want: "lines 2 to 4 look like separate rows"},
+		"ditto marks":                    {text: "a;b\n$A;x\n$A;\"\n$B;\"\n", want: "lines 3 to 4 look like"},
+		"joined keys":                    {text: "a,b\n1,$A\n2,$A\n3,\"$A\n4,$B\"\n", want: "lines 4 to 5 look like"},
+		"a joined header":                {text: "did,\"name\n$A,x\"\n$B,y\n", want: "lines 1 to 2 look like"},
+		"an endless cell":                {text: "a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", want: "line 3: the row"},
+		"an endless line":                {text: "a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), want: "line 3: the row has more than"},
 	}
 	for name, tt := range tests {
 		if _, err := readKeys(tt.text, tt.columnFlag); err == nil || !strings.Contains(err.Error(), tt.want) {
@@ -113,6 +122,27 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 	got, err := readKeys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
 	if strings.Count(got, expand("$A")) != rows || !strings.HasSuffix(got, expand(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
 		t.Errorf("got %s, %v, want %d rows of two lines", got, err, rows)
+	}
+}
+
+// Cells keep their bytes, so a result may claim to be UTF-8 only if the list has shown that it is.
+func TestIsUTF8NeedsEvidence(t *testing.T) {
+	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
+	long := strings.Repeat(ascii, sampleBytes/4000+1)
+	for name, tt := range map[string]struct {
+		text string
+		want bool
+	}{
+		"short ASCII":            {ascii, true},
+		"Windows-1252":           {ascii + "x,M\xfcller\n", false},
+		"Windows-1252, late":     {long + "x,M\xfcller\n", false},
+		"UTF-8, long":            {"x,Müller\n" + long, true},
+		"a mark, and long ASCII": {BOM + long, true},
+		"UTF-16":                 {"\xff\xfe\xfc\x00", true},
+	} {
+		if got := must(Open(strings.NewReader(tt.text), Identifiers(""))).IsUTF8; got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
 	}
 }
 

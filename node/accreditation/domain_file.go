@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/text"
@@ -44,7 +45,8 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 
 		field, value, _ := strings.Cut(line, ":")
 		value = strings.TrimPrefix(input.Trim(value), "mailto:")
-		if strings.EqualFold(input.Trim(field), "contact") && len(value) <= maxContact && names.CheckText(value) == nil {
+		isContact := strings.EqualFold(input.Trim(field), "contact")
+		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckText(value) == nil {
 			f.contact = cmp.Or(f.contact, strings.Clone(value)) // a result must not keep the whole file in memory
 		} else if id, err := input.ID(line); err == nil {
 			f.listed[id] = true

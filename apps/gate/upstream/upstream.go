@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/cause"
@@ -136,7 +137,7 @@ func (o Options) readCredential() (string, error) {
 	}
 
 	credential = strings.TrimSpace(strings.TrimPrefix(credential, "\ufeff")) // an editor may add a byte order mark
-	if strings.ContainsFunc(credential, unicode.IsControl) {
+	if strings.ContainsFunc(credential, unicode.IsControl) || !utf8.ValidString(credential) {
 		return "", errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
 	}
 	return credential, nil

@@ -2,6 +2,7 @@
 package sheet
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -124,6 +125,7 @@ func Parse(text []byte) (Sheet, error) {
 		return Sheet{}, invalid("%v", err)
 	}
 
+	plain = bytes.ToValidUTF8(plain, []byte(" ")) // all that counts on a sheet is ASCII
 	content := strings.ToLower(string(sheetNote.ReplaceAll(plain, nil)))
 	content = spacedID.ReplaceAllStringFunc(content, func(id string) string {
 		return strings.Join(strings.Fields(id), "")

@@ -70,6 +70,7 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	for name, saved := range map[string]string{
 		"grouped identifier": grouped + strings.Join(example.Words, " "),
 		"grouped, no-break":  strings.ReplaceAll(grouped, " ", "\u00a0") + columns,
+		"Windows-1252":       "# M\xfcller\r\n" + strings.ReplaceAll(grouped, " ", "\xa0") + "\x93" + columns + "\x94",
 		"as printed":         text,
 		"scanned":            example.line(),
 		"BOM and CRLF":       "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
@@ -116,7 +117,7 @@ func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 		"has no identifier":                        strings.Join(example.Words, " "),
 		"identifier on the sheet is mis":           with(":xz:b", ":xz:"),
 		"dcann-recovery-2, but this program":       with("recovery-1", "recovery-2"),
-		"it is a PDF":                              "%PDF-1.7\n",
+		"it is not plain text":                     "%PDF-1.7\n\x00",
 		"from another sheet":                       other.line(),
 	} {
 		s, err := Parse([]byte(saved))

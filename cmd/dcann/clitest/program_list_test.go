@@ -12,6 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -123,11 +127,36 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 		p.expectExit(program.ExitUsage, "standard input is empty", "resolve", "-")
 		p.expectExit(program.ExitUsage, "empty.csv is empty", "resolve", empty)
 		p.expectExit(program.ExitUsage, "empty.csv is empty", "watch", empty)
-		p.expectExit(program.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
+		p.expectExit(program.ExitUsage, "book.xlsx: it is not plain text", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
 		p.expectExit(program.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
 		p.expectExit(program.ExitUsage, "is also an input", "resolve", empty, "--out", empty)
 		p.expectExit(program.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
 		p.expectExit(program.ExitUsage, "expected text or json", "version", "-o", "csv")
+	})
+}
+
+// The result of a list in a code page has the same bytes, and no mark that calls them UTF-8.
+func TestResolveListKeepsCellsInEachEncoding(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		list := "Straße;passport\r\nKövér;" + unregisteredID + "\u00a0\r\n"
+		for name, tt := range map[string]struct {
+			saved          encoding.Encoding
+			header, street string
+		}{
+			"UTF-8":        {unicode.UTF8, "\ufeffStraße;", "\nKövér;"},
+			"UTF-16":       {unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "\ufeffStraße;", "\nKövér;"},
+			"Windows-1252": {charmap.Windows1252, "Stra\xdfe;", "\nK\xf6v\xe9r;"},
+		} {
+			saved, err := tt.saved.NewEncoder().String(list)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := p.mustRun("resolve", p.writeFile("list.csv", saved), "-o", "csv")
+			if !strings.HasPrefix(got, tt.header) || !strings.Contains(got, tt.street) || !strings.Contains(got, ";active;") {
+				t.Errorf("%s: got %q, want %q and %q of an active passport", name, got, tt.header, tt.street)
+			}
+		}
 	})
 }
 

@@ -76,9 +76,9 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	if annStrand[0] == '-' { // CSV output escapes what looks like a formula
 		annStrand = "'" + annStrand
 	}
-	p.expectResult(program.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
-		`dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
-'=Zoë;%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
+	p.expectResult(program.ExitRefused, fmt.Sprintf("name;passport;strand;"+
+		"dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail\n'=Zo\xeb;"+
+		`%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
 Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 "B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, annStrand, key.Public().Multikey(), strings.ToUpper(bob)),
 		"resolve", list, "-o", "csv")

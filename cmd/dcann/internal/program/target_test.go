@@ -56,6 +56,15 @@ func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
 	check("", NewFile, false)
 }
 
+func TestSheetIsSecretInAnyEncoding(t *testing.T) {
+	t.Parallel()
+	for _, sheet := range []string{"# F\xfcr den Notfall\r\ndcann-recovery-1\r\n", "\ufeff# Für den Notfall\rdcann-recovery-1\r"} {
+		if !isSecret([]byte(sheet)) {
+			t.Errorf("isSecret(%q) = false", sheet)
+		}
+	}
+}
+
 // Keys are sealed with a passphrase. A file that is encrypted to an age key is the user's own data.
 func TestOnlyAgeFileWithPassphraseCountsAsKey(t *testing.T) {
 	t.Parallel()

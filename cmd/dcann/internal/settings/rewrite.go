@@ -13,7 +13,7 @@ import (
 )
 
 // ReplaceSetting returns the text of a settings file with lines in place of the named setting. The other lines stay, and so do
-// comment lines inside the setting. The result is UTF-8, and has the file's line ends. path is for errors.
+// comment lines inside the setting. The result has the file's line ends, and UTF-16 becomes UTF-8. path is for errors.
 func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
 	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
 	if err != nil {
@@ -46,8 +46,8 @@ func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, er
 
 // findSetting returns the key of a setting, and the number of the last line before the next setting or the end of the text.
 func findSetting(text []byte, name string) (key *yaml.Node, end int, err error) {
-	var document yaml.Node
-	if err := yaml.Unmarshal(beforeValue.ReplaceAllFunc(text, input.PlainSpaces), &document); err != nil {
+	document, err := parseYAML(text)
+	if err != nil {
 		return nil, 0, err
 	}
 	if len(document.Content) == 0 || document.Content[0].Style&yaml.FlowStyle != 0 {

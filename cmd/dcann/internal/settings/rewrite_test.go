@@ -13,6 +13,7 @@ func TestReplaceSetting(t *testing.T) {
 		"name: n\nnode: x,y":                                       "name: n\nnode: new",
 		"\"node\": [\n  x,\n  y\n]\n":                              "node: new\n",
 		"---\n  node: x\n  name: n\n":                              "---\n  node: new\n  name: n\n",
+		"# M\xfcller\nnode: x\n":                                   "# M\xfcller\nnode: new\n",
 		// A BOM with CRLF, a no-break space, and UTF-16.
 		"\ufeffnode: x\r\nname: n\r\n":                "node: new\r\nname: n\r\n",
 		"node:\u00a0x\n":                              "node: new\n",

@@ -200,6 +200,9 @@ func (r *role) Load(s *settings.Settings) (err error) {
 
 func (r *role) readSecret() (string, error) {
 	text, err := program.ReadText(r.SecretFile, 4<<10)
+	if err == nil {
+		err = input.CheckUTF8(text)
+	}
 	if err != nil {
 		return "", errtag.Usagef("--oidc-client-secret-file: %w", err)
 	}

@@ -106,7 +106,7 @@ func (r *role) Load(*settings.Settings) error {
 	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
 }
 
-// parseQuestions is compare.ParseQuestions with the line of a mistyped member, and what may be meant.
+// parseQuestions is compare.ParseQuestions with the line of a mistyped member.
 func parseQuestions(text []byte) (*compare.Questions, error) {
 	q, err := compare.ParseQuestions(text)
 	var written compare.Questions

@@ -77,7 +77,7 @@ func newItem(row table.Row, column int) Item {
 	if text == "" {
 		return Item{Row: row, column: column, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
 	}
-	id, err := input.ID(text)
+	id, err := input.ID(row.Cell(column))
 	if err == nil {
 		text = string(id)
 	}
