@@ -35,7 +35,7 @@ func (f *fixture) lengthen() {
 }
 
 func (f *fixture) remembers(id registry.ID) bool {
-	_, ok := f.resolver.fetcher.historyCache.passports.GetEntryQuietly(merkle.RecordKey(string(id)))
+	_, ok := f.resolver.fetcher.historyCache.passports.GetIfPresent(merkle.RecordKey(string(id)))
 	return ok
 }
 

@@ -127,16 +127,20 @@ func TestExpiredGrantCannotBeRenewed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation, stop := stoppableDevNode(t)
 		d := newDeploymentAt(t, address, accreditation)
-		p, _ := d.addHolder(d.addVault("Vault"))
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
 		g := d.approve(p, "--days", "1")
 
-		stop() // a day of heartbeats and checkpoints would take minutes
+		// A day of heartbeats, checkpoints and the gate's routine jobs would take minutes.
+		stop()
+		v.gate.Load().Close()
 		time.Sleep(25 * time.Hour)
 		devNode(t, func(c *node.Config) {
 			c.Data = filepath.Dir(accreditation)
 			c.HTTP = strings.TrimPrefix(address, "http://")
 		})
 		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // it needs a recent seal
+		d.start(v)
 
 		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))
 		p.expectGrants("expired")
