@@ -56,7 +56,7 @@ func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Fresh
 	if err != nil {
 		return err
 	}
-	v, err := s.records.View(r, Query{ID: id, Fresh: linearizable, Hint: hint, Unmarked: as != asRecord, Bare: as != asRecord})
+	v, err := s.records.View(r, Query{ID: id, Fresh: linearizable, Hint: hint, Unmarked: as != asRecord, KeysOnly: as != asRecord})
 	if err != nil {
 		return at.MarkNotFound(c, err)
 	}

@@ -53,6 +53,9 @@ type Query struct {
 	// Bare says that the body of the response has no place to say that a provider's endpoint is stale.
 	Bare bool
 
+	// KeysOnly says that the response has no strands, so that it must not depend on their providers.
+	KeysOnly bool
+
 	// ForDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node
 	// may have to read an organisation's whole history.
 	ForDocument bool

@@ -215,7 +215,11 @@ func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 		b.lookUp(did+"?service="+d.Strand.ID+"&relativeRef=x").want(t, http.StatusSeeOther)
 
 		// The outage of a provider's country takes only the endpoint from a passport abroad.
-		expectText(t, b.lookUp(wire.RecordPath(emigrant.id)+"/jwks"), "grant-1", true)
+		set := b.lookUp(wire.RecordPath(emigrant.id) + "/jwks")
+		expectText(t, set, "grant-1", true)
+		if marks := set.Header.Get(wire.HeaderStale) + set.Header.Get(wire.HeaderIncomplete); marks != "" {
+			t.Errorf("the key set needs no provider, but is marked as stale or incomplete: %v", set.Header)
+		}
 		expectText(t, b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeDID), "https://a.example/", false)
 
 		// A resolution result keeps it, as the record does: the passport's keys are fresh.

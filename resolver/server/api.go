@@ -205,6 +205,9 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	} else if err != nil {
 		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
 	}
+	if w.KeysOnly {
+		found.Strands = nil // or those with a foreign provider would make the response incomplete
+	}
 	if w.Unmarked {
 		if err := p.dropOutdated(found, w.Bare); err != nil {
 			return nil, err
@@ -248,7 +251,7 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error 
 // query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.Version, Time: w.Time, Linearizable: w.Fresh, Hint: w.Hint, Stamp: stamp,
-		Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
+		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
 // withLimit adds the setting that governs a timeout to its message. The lookup has started at began.
