@@ -77,7 +77,11 @@ func (w *follower) stop() {
 
 // run polls until ctx ends.
 func (w *follower) run(ctx context.Context) {
-	polls := time.Tick(min(pollEvery, max(w.fetcher.options.Refresh, time.Second)/2))
+	interval := pollEvery
+	if ttl := w.fetcher.options.Refresh; ttl > 0 { // a cached answer must be extended before it expires
+		interval = min(interval, max(ttl, time.Second)/2)
+	}
+	polls := time.Tick(interval)
 	nextNode := time.Tick(nextNodeEvery)
 	var failing bool
 	var pause period // backoff after a failed backfill

@@ -48,6 +48,10 @@ func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return lags
 }
 
+// Follow replaces the countries of Options.Follow. Calls must not overlap with each other or with Close, and
+// Options.FollowListed must be nil.
+func (r *Resolver) Follow(countries []registry.Country) { r.answers.followOnly(countries) }
+
 // startFollowers follows the countries that the options name, until the resolver is closed.
 func (c *answerCache) startFollowers() {
 	if c.options.FollowListed == nil {

@@ -52,7 +52,7 @@ func (w *Watch) openStore(state State) (err error) {
 	if w.store, err = changes.Open(path); err != nil {
 		return err
 	}
-	w.env.Say("watching %s; the last answers are in %s", text.Counted(w.list.size(), "identifier", "identifiers"), path)
+	w.env.Say("watching %s; the last answers are in %s", text.Counted(len(w.list.rows), "identifier", "identifiers"), path)
 
 	if w.shared != "" {
 		now := w.env.Now()
@@ -72,10 +72,8 @@ func (w *Watch) defaultState(state State) (own string, shared changes.Shared) {
 		return filepath.Join(dir, fmt.Sprintf("%.8x.db", hash.Sum(nil))), ""
 	}
 
-	for _, batch := range w.list.Batches {
-		for _, id := range batch.IDs {
-			fmt.Fprintln(hash, id)
-		}
+	for _, r := range w.list.rows {
+		fmt.Fprintln(hash, r.ID)
 	}
 	name := fmt.Sprintf("%.8x.db", hash.Sum(nil))
 	own = filepath.Join(dir, name)

@@ -68,7 +68,7 @@ func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 
 	for audience, job := range map[string]string{
 		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
-		"companies":    "connector init.*key new.*org create.*trust.*request.*fetch grant.*fetch get",
+		"companies":    "trust.*watch.*connector init.*key new.*org create.*request.*fetch grant.*fetch get",
 		"providers":    "key new.*org create.*--domain.*trust.*gate --provider.*org show.*gate invite",
 		"operators":    "cluster init.*serve.*org accredit.*backup.*policy submit",
 		"verification": "trust.*resolve.*prove.*verify.*audit",

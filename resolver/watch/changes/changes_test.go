@@ -163,10 +163,10 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 		want         string
 	}{
 		{name: "first answer", status: "a", want: "true []"},
-		{name: "no change", status: "a"},
+		{name: "no change", status: "a", want: "false []"},
 		{name: "delivery fails", status: "b", failure: errors.New("broken pipe"), want: "false [status: a -> b]"},
 		{name: "delivery is repeated", status: "b", want: "false [status: a -> b]"},
-		{name: "already delivered", status: "b"},
+		{name: "already delivered", status: "b", want: "false []"},
 	} {
 		if got := run(step.status, step.failure); got != step.want {
 			t.Errorf("%s: reported %q: expected %q", step.name, got, step.want)

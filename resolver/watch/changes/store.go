@@ -98,9 +98,9 @@ type Seen struct {
 	Shared Facts
 }
 
-// Update compares answers with the last ones. It calls tell with the index of each that is the first for its
-// identifier, or has changes. The answers are kept only after tell has succeeded for all. So after a crash a change may
-// be told again, and none is lost.
+// Update compares answers with the last ones. It calls tell with the index of each, and says whether that is the first for its
+// identifier. The answers are kept only after tell has succeeded for all. So after a crash a change may be told again, and none
+// is lost.
 func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {
@@ -118,10 +118,8 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 
 		changes, keep := seen.since(was)
 		first := was == nil && seen.Shared == nil
-		if first || changes != nil {
-			if err := tell(i, first, changes); err != nil {
-				return err
-			}
+		if err := tell(i, first, changes); err != nil {
+			return err
 		}
 
 		if maps.Equal(was, keep) {

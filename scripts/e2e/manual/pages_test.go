@@ -33,8 +33,8 @@ cd project
 const endOfBlock = "--- end of a block"
 
 var (
-	// sourceBlock finds a Go or JavaScript file whose first line is its name.
-	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js)\n(// (\\w+\\.(?:go|mjs))\n.*?)^```$")
+	// sourceBlock finds a Go, JavaScript or Python file whose first line is its name.
+	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js|python)\n((?://|#) (\\w+\\.(?:go|mjs|py))\n.*?)^```$")
 
 	// npmInstall finds the sentence that sets up a Node.js project, wherever its line breaks.
 	npmInstall = regexp.MustCompile("run\\s+`npm install (jose`|\\./dcann-client)")

@@ -85,13 +85,20 @@ To start a production federation, see dcann country --help. To join one, see dca
 	name: "companies", singular: "company", title: "companies",
 	commands: "resolve resolver watch trust connector request fetch",
 	byName:   "token vocabulary shape attest attestor coalition",
-	steps: `A company requests a grant from a customer, and then reads the data from their vault.
+	steps: `A company looks up its customers' passports. With a customer's grant, it reads the data in their vault.
 
 ` + nameRegistry + `
-For a web application, run a connector. Your application then needs only an OpenID Connect client.
-The second command registers your company and prints the remaining steps.
+Get the trust file for verifying the registry's responses. Compare its key with the key that the operator has published.
   dcann trust > trust.txt
-  dcann connector init --dir connector --trust trust.txt --name "Corner Shop" --url https://shop.example/passport \
+  export DCANN_TRUST=$PWD/trust.txt
+
+To keep your customers' keys and endpoints fresh, watch their list. This needs no registration.
+dcann watch --help says how to apply each line to your database.
+  dcann watch customers.csv --table > events.jsonl &
+
+For a web application, run a connector. Your application then needs only an OpenID Connect client.
+The first command registers your company and prints the remaining steps.
+  dcann connector init --dir connector --name "Corner Shop" --url https://shop.example/passport \
       --scope profile,purchases --redirect-uri https://shop.example/callback --webhook https://shop.example/webhook
   dcann connector --config connector/connector.yaml &
 
@@ -110,15 +117,11 @@ Without a connector:
    Wait until your status is active.
   dcann org show "$shop"
 
-4. Get the trust file for verifying the registry's responses.
-  dcann trust > trust.txt
-  export DCANN_TRUST=$PWD/trust.txt
-
-5. Create a request and send the link to the customer.
+4. Create a request and send the link to the customer.
   link=$(dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri https://shop.example/back "$shop")
 
-6. Fetch the grant and read the data. $answer is the URL that the customer was redirected to.
+5. Fetch the grant and read the data. $answer is the URL that the customer was redirected to.
   dcann fetch grant --key sign.pem "$link" "$answer" > alice.grant
   dcann fetch ls --key sign.pem alice.grant
   dcann fetch get --key sign.pem alice.grant 2026.json

@@ -33,12 +33,28 @@ const provingAtOnce = 16
 // Each is a lists.Resolver. With keepGoing, an outage that outlasts --retry is the answer for its country's rows. Otherwise
 // it ends the list.
 func (p *Prover) Each(keepGoing bool) lists.Resolver {
+	return p.EachWith(ListOptions{KeepGoing: keepGoing})
+}
+
+// ListOptions are the options of EachWith.
+type ListOptions struct {
+	KeepGoing bool
+	After     *resolver.Cursor // asks for the tokens of each result; may be nil
+	Published bool             // the changes that matter are known to be published, so no row waits for the next checkpoint
+}
+
+// EachWith is Each with all options.
+func (p *Prover) EachWith(o ListOptions) lists.Resolver {
+	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
-		var current bool
-		q := resolver.Query{Hint: p.Hint, Batch: batch, Miss: func(country registry.Country) (err error) {
-			current, err = p.awaitSeal(ctx, country)
-			return err
-		}}
+		current := o.Published
+		q := resolver.Query{Hint: p.Hint, Batch: batch, After: o.After}
+		if !o.Published {
+			q.Miss = func(country registry.Country) (err error) {
+				current, err = p.awaitSeal(ctx, country)
+				return err
+			}
+		}
 		r, err := p.findRow(ctx, it.ID, q, keepGoing)
 		r, err = p.outcome(r, err, current)
 		switch {

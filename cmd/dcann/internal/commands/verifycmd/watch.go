@@ -27,6 +27,7 @@ type watchOptions struct {
 	// For answers.
 	resolveFlags
 	answers bool
+	table   bool
 	state   string
 	every   time.Duration
 }
@@ -54,6 +55,7 @@ gives a cursor. Discard all changes after that cursor; the changes that follow r
 The command fails if the registry has none of the changes up to --after. Check that the cursor is
 from this registry. If it is, discard everything and restart with --after start.`,
 		Example: `  dcann watch customers.csv
+  dcann watch customers.csv --table | python3 table.py
   dcann watch --answers did:dcann:xz:b… -o json
   dcann watch customers.csv --until-now        what has changed since the last run
   dcann watch
@@ -67,6 +69,7 @@ from this registry. If it is, discard everything and restart with --after start.
 	f.BoolVar(&opts.untilNow, "until-now", false, "stop after one round of a list, or at the end of the journal")
 	f.BoolVar(&opts.seals, "seals", false, "also print the log's seals; a seal's root covers all earlier changes")
 	f.BoolVar(&opts.answers, "answers", false, "report changes to these identifiers' results, as for a list")
+	f.BoolVar(&opts.table, "table", false, "print JSON events that keep a table: every result, its changes, and whether it is fresh")
 	f.StringVar(&opts.state, "state", "",
 		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
 	program.Edited.Declare(f, "state")
@@ -82,7 +85,7 @@ from this registry. If it is, discard everything and restart with --after start.
 }
 
 func runWatch(ctx context.Context, opts *watchOptions) error {
-	forAnswers := []string{"state", "every", "column", "unverified", "hint", "zone", "zone-root"}
+	forAnswers := []string{"table", "state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
 		if err := opts.session.RefuseTyped("on the journal, which is not verified (identifiers with --answers are)", "trust"); err != nil {

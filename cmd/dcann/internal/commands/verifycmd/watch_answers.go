@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/watch"
 	"github.com/dcann/dcann/resolver/watch/changes"
 )
@@ -27,27 +28,50 @@ const watchAnswersHelp = `Watches passports or a whole registry for changes.
 
 With a list, or with --answers and identifiers, it reports changes to their verified results: a
 vault moves or withdraws, a provider is suspended, keys change, or a passport moves or ends. It
-resolves them in rounds like dcann resolve, with a trust file or a root zone, and reloads either when
-it changes. -o json prints one line per identifier, with its changes and its new result. The --retry
-timer restarts for each batch or verified identifier.
+resolves them like dcann resolve, with a trust file or a root zone, and reloads those and the list's
+file when they change. -o json prints one line per identifier, with its changes and its new result.
+
+Where 100 identifiers depend on one country, the command follows that country's log, and looks up
+only what has changed. It resolves all others in rounds, as with --unverified and --until-now. An
+--every above 5s raises that number in proportion. The --retry timer restarts for each batch or
+verified identifier.
+
+With --table, each line is a JSON object whose "event" says what to do with your table:
+
+  start      delete all rows; every run sends all results again
+  result     insert or replace the row "id", with its "record" or "problem", and "fresh"
+  freshness  set "fresh" of the row "id"
+  removed    delete the row "id", which has left the list
+  heartbeat  commit, and use the fresh rows until the time "until"
+
+Such a row includes every change that was published more than 90 seconds ago.
 
 ` + lists.Help + `
 
 The last results are saved in --state, so the next run reports what changed in between. An
-identifier's first result is not reported. Outages are reported only on standard error; with
+identifier's first result is printed only with --table. Outages are reported on standard error; with
 --until-now, the exit code is then 3, or 1 if a result failed verification, an identifier is malformed,
 or a country is not trusted.
 
 Without --state, a list is identified by its file name. A piped list that has changed continues from
 the last results of any piped list, so give each job that pipes a list its own --state.`
 
-// watchAnswers resolves a list in rounds, and prints how the answers change.
+// watchAnswers resolves a list, and prints how the answers change.
 func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	s := opts.session
 	if opts.every < 0 {
 		return errtag.Usagef("--every is %v: expected more than 0", opts.every)
 	}
-	items, malformed, err := watched(s, opts.args, opts.Flags)
+	env := watch.Env{Now: s.Now, Say: s.Say, Every: opts.every, Table: opts.table, Reread: opts.readList, NextRound: func() {},
+		Report: func(e watch.Event) error { return printChanges(s, e) }}
+	if opts.table {
+		if s.Typed("output") && s.Output != "json" {
+			return errtag.Usagef("--table prints JSON lines: leave out -o %s", s.Output)
+		}
+		env.Report = func(e watch.Event) error { return printEvent(s, e) }
+	}
+
+	list, err := opts.readList()
 	if err != nil {
 		return err
 	}
@@ -57,14 +81,15 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	var resolve lists.Resolver
-	rested := func() {}
 	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForWatch(ctx, s) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
-		resolve = p.Each(true)
-		rested = p.NextRound
+		env.Feed = p.Resolver
+		env.NextRound = p.NextRound
+		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.Answer, error) {
+			return answersOf(ctx, r.Items, p.EachWith(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
+		}
 		if p.Follower != nil && !opts.untilNow {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
@@ -79,21 +104,19 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			return err
 		}
 		defer node.Close()
-		resolve = believing(node)
+		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.Answer, error) {
+			return answersOf(ctx, r.Items, believing(node))
+		}
 	}
 
-	list := watch.List{Malformed: malformed}
-	for some := range slices.Chunk(items, lists.BatchItems) {
-		list.Batches = append(list.Batches, batchOf(s, some, resolve))
-	}
-	w, err := watch.Open(watch.Env{Now: s.Now, Say: s.Say}, list, opts.watchState())
+	w, err := watch.Open(env, list, opts.watchState())
 	if err != nil {
 		return errtag.Usagef("%w: name another file with --state", err)
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 
 	if !opts.untilNow {
-		return program.ConfigError(w.Run(ctx, opts.every, rested))
+		return program.ConfigError(w.Run(ctx))
 	}
 	if err := w.Once(ctx); err != nil {
 		return program.ConfigError(err)
@@ -103,50 +126,77 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 
 func (opts *watchOptions) watchState() watch.State {
 	s := opts.session
-	named := slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsList(arg) })
-	return watch.State{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: named,
+	return watch.State{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: opts.namedLists(),
 		Unverified: opts.unverified, Registry: s.Registry}
 }
 
-// batchOf returns items as a batch whose changes are printed.
-func batchOf(s *program.Session, items []lists.Item, resolve lists.Resolver) watch.Batch {
-	resolveAll := func(ctx context.Context, note func(watch.Answer) error) error {
-		return resolve.All(ctx, items, func(it lists.Item, found lists.Answer) error {
-			answer := watch.Answer{ID: it.ID, Record: found.Shown, Refusal: found.Refusal(),
-				Report: func(changed []changes.Change) error { return printChanges(s, found, changed) }}
-			if found.Shown != nil {
-				answer.Status = render.Status(*found.Shown)
-			}
-			return note(answer)
-		})
+// namedLists returns the arguments that are lists.
+func (opts *watchOptions) namedLists() []string {
+	return slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsList(arg) })
+}
+
+// answersOf is watch.Env.Resolve. The Source of each answer is a lists.Answer.
+func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.Answer, _ error) {
+	items := make([]lists.Item, len(watched))
+	for i, it := range watched {
+		items[i] = lists.Item{Text: string(it.ID), ID: it.ID}
+		items[i].Line = it.Line
 	}
-	return watch.Batch{IDs: idsOf(items), Resolve: resolveAll}
+
+	err := resolve.All(ctx, items, func(_ lists.Item, found lists.Answer) error {
+		answer := watch.Answer{Record: found.Shown, Refusal: found.Refusal(), Source: found}
+		if found.Shown != nil {
+			answer.Status = render.Status(*found.Shown)
+		}
+		if verified, ok := found.Record.(*resolver.Result); ok {
+			answer.Tokens = verified.Watch
+		}
+		answers = append(answers, answer)
+		return nil
+	})
+	return answers, err
 }
 
 // printChanges prints the changes of one identifier.
-func printChanges(s *program.Session, found lists.Answer, changed []changes.Change) error {
-	now := wire.Time(registry.MillisOf(s.Now()))
+func printChanges(s *program.Session, e watch.Event) error {
 	if s.Output == "json" {
 		return lists.PrintJSONLine(s.Stdout, struct {
 			Time    wire.Time        `json:"time"`
 			Changes []changes.Change `json:"changes"`
 			Answer  lists.Answer     `json:",embed"`
-		}{now, changed, found})
+		}{e.Time, e.Changes, e.Source.(lists.Answer)})
 	}
 
 	out := bufio.NewWriter(s.Stdout)
-	for _, c := range changed {
-		_ = program.PrintLine(out, "%s  %s  %s", now, found.ID, c) // Flush returns the error
+	for _, c := range e.Changes {
+		_ = program.PrintLine(out, "%s  %s  %s", e.Time, e.ID, c) // Flush returns the error
 	}
 	return out.Flush()
 }
 
-// watched reads the identifiers of a list, and warns of the rows that have none. An empty cell is not malformed: an export
+// printEvent prints a line of --table.
+func printEvent(s *program.Session, e watch.Event) error {
+	if found, isResult := e.Source.(lists.Answer); isResult {
+		return lists.PrintJSONLine(s.Stdout, struct {
+			Event  watch.Event  `json:",embed"`
+			Answer lists.Answer `json:",embed"`
+		}{e, found})
+	}
+
+	return lists.PrintJSONLine(s.Stdout, struct {
+		Event watch.Event `json:",embed"`
+		ID    registry.ID `json:"id,omitzero"`
+	}{e, e.ID})
+}
+
+// readList reads the identifiers of the list, and warns of the rows that have none. An empty cell is not malformed: an export
 // of customers has one for each who has no passport.
-func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, malformed int, err error) {
-	l, err := lists.Open(s, args, flags)
+func (opts *watchOptions) readList() (watch.List, error) {
+	s := opts.session
+	list := watch.List{Version: watch.VersionOf(opts.namedLists())}
+	l, err := lists.Open(s, opts.args, opts.Flags)
 	if err != nil {
-		return nil, 0, err
+		return list, err
 	}
 	defer l.Close()
 
@@ -156,31 +206,29 @@ func watched(s *program.Session, args []string, flags lists.Flags) (items []list
 	for {
 		it, err := l.Next()
 		switch {
-		case err == io.EOF && len(items) == 0 && wrong == 0:
-			return nil, 0, errtag.Usagef("%s is empty: there is nothing to watch", l.Name)
-		case err == io.EOF && len(items) == 0:
-			return nil, 0, errtag.Usagef("there is no identifier to watch")
+		case err == io.EOF && len(list.Items) == 0 && wrong == 0:
+			return list, errtag.Usagef("%s is empty: there is nothing to watch", l.Name)
+		case err == io.EOF && len(list.Items) == 0:
+			return list, errtag.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
 				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
-			return items, malformed, nil
+			return list, nil
 		case err != nil:
-			return nil, 0, errtag.Usage(err)
+			return list, errtag.Usage(err)
 		case it.Err != nil:
 			wrong++
 			if it.Text != "" {
-				malformed++
+				list.Malformed++
 			}
 			if wrong <= warnings {
 				s.Say("WARNING: line %d is not watched: %v", it.Line, it.Err)
 			}
 		case !seen[it.ID]:
-			it.ID = registry.ID(strings.Clone(it.Text)) // or the whole row stays in memory
-			it.Text = string(it.ID)
-			it.Cells = nil
-			seen[it.ID] = true
-			items = append(items, it)
+			id := registry.ID(strings.Clone(it.Text)) // or the whole row stays in memory
+			seen[id] = true
+			list.Items = append(list.Items, watch.Item{ID: id, Line: it.Line})
 		}
 	}
 }
