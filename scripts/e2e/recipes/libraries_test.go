@@ -135,7 +135,11 @@ func (s *fixture) testInterception(t *testing.T) {
 		s.download(t, l, h, "true", "medium 20971520")
 
 		tool := filepath.Join(s.dir, "with-"+l.name+".mjs")
-		for file, names := range map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"} {
+		tests := map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"}
+		if l.name == "nock14" { // it keeps the handle of the first attempt, so any request that needs a second address fails
+			tests["company-connections.mjs"] = "slow address"
+		}
+		for file, names := range tests {
 			cmd := exec.Command("node", "--import", tool, "--test-reporter=tap", "--test-name-pattern="+names, file)
 			cmd.Dir = "registry/client/js/test"
 			if printed := proc.Output(t, cmd); strings.Contains(printed, "# pass 0\n") {

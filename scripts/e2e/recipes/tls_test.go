@@ -35,11 +35,6 @@ func (s *fixture) testLibraryTLS(t *testing.T) {
 			{"another name", strings.Replace(proxy.URL, "127.0.0.1", "localhost", 1), ca, "Hostname"},
 			{"valid certificate", proxy.URL, ca, "a.txt 5"},
 		} {
-			// msw 3 and nock 15 lose the error of any tls.connect that is given a socket, but refuse the connection too.
-			if (l.name == "msw" || l.name == "nock") && c.name != "valid certificate" {
-				c.want = "socket hang up"
-			}
-
 			command := `RESOLVER=$1 NODE_EXTRA_CA_CERTS=$2 SSL_CERT_FILE=$2 ` + l.download + ` "$3" true 2>&1`
 			if got := proc.Run(t, s.shellCommand(command, c.url, c.ca, h.grant.Text())); !strings.Contains(got.Stdout, c.want) {
 				t.Errorf("%s, %s: got %s, want %q", l.name, c.name, got.Stdout, c.want)

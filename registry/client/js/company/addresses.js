@@ -68,7 +68,8 @@ export function guardedLookup(url, allowLocalhost) {
     lookup(host, { family: options.family, hints: options.hints, all: true }, (error, found) => {
       if (error) return callback(error)
 
-      const allowed = found.filter(({ address }) => isAllowed(address))
+      // IPv4 comes first: many proxies have no IPv6, and under nock 14 only a first attempt can succeed.
+      const allowed = found.filter(({ address }) => isAllowed(address)).sort((a, b) => a.family - b.family)
       if (allowed.length === 0) callback(new DcannError('private-address', message))
       else if (options.all) callback(null, allowed)
       else callback(null, allowed[0].address, allowed[0].family)

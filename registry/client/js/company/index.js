@@ -8,7 +8,7 @@ import { checkAnswers, checkSignature, readCallback, readNamedSuccessor } from '
 import { check, checkOptions, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Transport } from './http.js'
 import { Identity } from './identity.js'
-import { HttpProxy } from './proxy.js'
+import { ProxyAgent } from './proxy.js'
 import { Resolver } from './resolver.js'
 import { describe, Session } from './session.js'
 import { statusOf } from './status.js'
@@ -49,7 +49,7 @@ export class Company {
     const proxyUrl = String(options.proxy ?? '').trim()
     check(typeof proxyByName === 'boolean', 'invalid', 'proxyByName: expected true or false')
     check(proxyUrl || !proxyByName, 'invalid', 'proxyByName needs the option proxy')
-    const proxy = proxyUrl ? new HttpProxy(proxyUrl, proxyByName) : undefined
+    const proxy = proxyUrl ? new ProxyAgent(proxyUrl, proxyByName) : undefined
 
     const lookupFor = (/** @type {URL} */ url) => guardedLookup(url, allowLocalhost)
     this.#transport = new Transport({ timeout, maxRetries, reason: 'unreachable', lookupFor, proxy })

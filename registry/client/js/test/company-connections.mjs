@@ -144,19 +144,3 @@ test('a dead address does not hold up the next one', async (t) => {
   await stall(t, world.port)
   await resolveAt(t, world, ['127.0.0.2', '127.0.0.1'])
 })
-
-test('the address families take turns', async (t) => {
-  const world = await play(t)
-  const tried = []
-  const { connect } = net
-  t.mock.method(net, 'connect', (options) => {
-    const lookup = (host, hints, callback) =>
-      options.lookup(host, hints, (error, found) => {
-        tried.push(...found.map(({ address }) => address))
-        callback(error, found)
-      })
-    return connect({ ...options, lookup })
-  })
-  await resolveAt(t, world, ['::1', '::1', '127.0.0.1'])
-  assert.deepEqual(tried.slice(0, 2), ['::1', '127.0.0.1'])
-})

@@ -1,7 +1,10 @@
 // Tests what the company library sends to a proxy. This proxy opens no tunnel: the suite recipes uses a real one.
 import assert from 'node:assert/strict'
+import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { syncBuiltinESMExports } from 'node:module'
+import { isIP } from 'node:net'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { Company } from '../company/index.js'
@@ -13,8 +16,7 @@ async function playWithProxy(t, proxyByName) {
     proxy.requests.push([req.url, req.headers['proxy-authorization']])
     t.after(() => socket.destroy())
     socket.on('error', () => {})
-    if (proxy.greeting) socket.write(proxy.greeting)
-    else if (proxy.garbage !== undefined) socket.end(proxy.garbage)
+    if (proxy.garbage !== undefined) socket.end(proxy.garbage)
     else if (proxy.status) socket.end(`HTTP/1.1 ${proxy.status} No\r\n\r\n`)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -46,19 +48,32 @@ test("a proxy's refusal has a reason, and no password", async (t) => {
 
   for (const garbage of ['', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 200 OK\r\n', `HTTP/1.1 200 ${'x'.repeat(1 << 20)}`]) {
     proxy.garbage = garbage
-    await assert.rejects(world.resume(), { reason: 'unreachable', message: /no response from the proxy/ })
+    await assert.rejects(world.resume(), { reason: 'unreachable', message: /no connection through the proxy 127/ })
   }
 })
 
-test('a proxy that keeps the connection open is judged by its first bytes', async (t) => {
-  const { proxy, world } = await playWithProxy(t, true)
+test('the proxy gets each public address of a name in turn, and no other', async (t) => {
+  const { proxy, world } = await playWithProxy(t, false)
   world.origin = 'https://vault.example'
+  let addresses = ['2600::1', '10.0.0.2', '11.0.0.2']
+  const { lookup } = dns
+  t.mock.method(dns, 'lookup', (host, options, callback) => {
+    if (host !== 'vault.example') return lookup(host, options, callback)
+    const found = addresses.map((address) => ({ address, family: isIP(address) }))
+    setImmediate(callback, null, found)
+  })
+  syncBuiltinESMExports()
+  t.after(() => {
+    t.mock.restoreAll()
+    syncBuiltinESMExports()
+  })
 
-  proxy.greeting = 'SSH-2.0-OpenSSH\r\n'
-  await assert.rejects(world.resume(), { reason: 'unreachable', message: /the proxy .* no valid HTTP response/ })
-
-  proxy.greeting = '\r\nHTTP/1.1 407 No\r\n\r\n'
-  await assert.rejects(world.resume(), { reason: 'proxy-refused' })
+  proxy.status = 502
+  await failsWithoutPassword(world.resume(), 'unreachable')
+  addresses = ['10.0.0.2'] // the name has changed since the first lookup
+  await failsWithoutPassword(world.resume(), 'private-address')
+  const targets = proxy.requests.map(([target]) => target)
+  assert.deepEqual(targets, ['11.0.0.2:443', '[2600::1]:443'])
 })
 
 for (const proxyByName of [false, true]) {

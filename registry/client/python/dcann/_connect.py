@@ -1,20 +1,21 @@
-"""Opens TCP connections. socket.create_connection waits for a dead address before it tries the next."""
+"""Opens TCP connections to the addresses that a caller has resolved and checked."""
 
 import math
 import socket
 import threading
+import time
 from collections.abc import Callable
-from concurrent.futures import FIRST_COMPLETED, Future, wait
-from functools import partial
+from concurrent.futures import Future, wait
 from itertools import zip_longest
 from typing import TypeVar
 from urllib.parse import SplitResult
 
 from ._deadline import Deadline, seconds_until
+from ._errors import DcannError
 
 T = TypeVar("T")
 
-ATTEMPT_DELAY = 0.25
+ATTEMPT_TIMEOUT = 2  # seconds for each address but the last
 
 
 def connect_to(deadline: Deadline, url: SplitResult, timeout: float) -> socket.socket:
@@ -25,7 +26,7 @@ def connect_to(deadline: Deadline, url: SplitResult, timeout: float) -> socket.s
 
 def connect(addresses: list[str], port: int, end: float) -> socket.socket:
     """Connect to the first address that responds. end is on the clock time.monotonic."""
-    return race(addresses, lambda address: socket.create_connection((address, port), seconds_until(end)))
+    return try_each(addresses, end, lambda address, end: socket.create_connection((address, port), seconds_until(end)))
 
 
 def port_of(url: SplitResult) -> int:
@@ -46,36 +47,16 @@ def addresses_of(deadline: Deadline, url: SplitResult) -> list[str]:
     return lookup.result()
 
 
-def race(addresses: list[str], open_one: Callable[[str], socket.socket]) -> socket.socket:
-    """Start an attempt every 250 ms, or as soon as one has failed, and keep the earlier ones running (RFC 8305).
-
-    If all fail, raise the error of the first.
-    """
-    if len(addresses) == 1:
-        return open_one(addresses[0])
-
-    waiting = alternate_families(addresses)
-    running: set[Future[socket.socket]] = set()
-    started = []
-    try:
-        while waiting or running:
-            if waiting:
-                started.append(in_thread(partial(open_one, waiting.pop(0))))
-                running.add(started[-1])
-
-            for attempt in wait(running, ATTEMPT_DELAY if waiting else None, FIRST_COMPLETED).done:
-                running.remove(attempt)
-                if not attempt.exception():
-                    return attempt.result()
-        return started[0].result()
-    finally:
-        for attempt in running:
-            attempt.add_done_callback(close_unused)
-
-
-def close_unused(attempt: Future[socket.socket]) -> None:
-    if not attempt.exception():
-        attempt.result().close()
+def try_each(addresses: list[str], end: float, open_one: Callable[[str, float], socket.socket]) -> socket.socket:
+    """Call open_one with each address and the end of its attempt, until one succeeds. Otherwise raise the first error."""
+    errors: list[Exception] = []
+    for address in alternate_families(addresses):
+        is_last = len(errors) == len(addresses) - 1
+        try:
+            return open_one(address, end if is_last else min(end, time.monotonic() + ATTEMPT_TIMEOUT))
+        except (OSError, DcannError) as error:
+            errors.append(error)
+    raise errors[0]
 
 
 def alternate_families(addresses: list[str]) -> list[str]:

@@ -5,8 +5,8 @@ from contextlib import closing
 from urllib.parse import SplitResult, urlsplit
 
 from ._addresses import check_gate_url, gate_addresses
-from ._connect import connect, connect_to, port_of, race
-from ._deadline import Deadline
+from ._connect import connect, connect_to, port_of, try_each
+from ._deadline import Deadline, seconds_until
 from ._errors import check
 from ._http import NETWORK_ERRORS, Reply, basic_authorization
 from ._rules import matches
@@ -36,7 +36,10 @@ class Proxy:
             addresses = gate_addresses(deadline, url, allow_localhost=False)
         except OSError as error:
             raise OSError(f"{error}: if only the proxy can resolve names, set proxy_by_name") from error
-        return race(addresses, lambda address: self._tunnel(deadline, address, port_of(url), timeout))
+        return try_each(
+            addresses, deadline.limit(timeout),
+            lambda address, end: self._tunnel(deadline, address, port_of(url), seconds_until(end)),
+        )
 
     def _tunnel(self, deadline: Deadline, host: str, port: int, timeout: float) -> socket.socket:
         proxy = f"the proxy {self._url.netloc}"

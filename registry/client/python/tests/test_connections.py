@@ -91,7 +91,7 @@ class Addresses(ServerTest):
         with mock.patch("socket.getaddrinfo", getaddrinfo):
             self.assertEqual(company.resolve(SHARED["company"])["id"], SHARED["company"])
 
-    def test_slow_address_is_reached_although_all_others_fail(self):
+    def test_slow_address_is_reached_although_the_next_one_fails(self):
         listener = self.stall()
 
         def accept():
@@ -101,7 +101,7 @@ class Addresses(ServerTest):
         timer = threading.Timer(0.5, accept)
         timer.daemon = True
         timer.start()
-        self.resolve_at(["127.0.0.2"] + ["::1"] * 100, timeout=30)
+        self.resolve_at(["127.0.0.2"] + ["::1"], timeout=30)
 
     def test_dead_address_does_not_hold_up_the_next_one(self):
         with ThreadPoolExecutor() as pool, self.stall():
