@@ -1,5 +1,6 @@
 // Ranks the offers that a wallet's host lists, by the holder's tags and wishes, on the holder's device
 // (docs/apps/offers.md). Nothing here checks a signature: do that with Offer, for those that are shown.
+import { fromBase64 } from './bytes.js'
 import { ensure, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 
@@ -27,47 +28,21 @@ const decoder = new TextDecoder()
 
 const maxOffers = 20 // of one company
 
-/** Reused for decoding the offers of each company. An offer has at most 8192 bytes. */
-const buffer = new Uint8Array(maxOffers * 8192)
-const comma = 0x2c
+/** It is three times as fast as fromBase64, but older browsers do not have it. */
+const nativeFromBase64 = /** @type {any} */ (Uint8Array).fromBase64
 
 /**
- * Decodes base64url into the buffer, and returns the length.
- * @param {string} text
- * @param {number} offset
+ * The payload of an offer, or undefined if it cannot be read.
+ * @param {any} text
+ * @returns {any}
  */
-function decodeAt(text, offset) {
-  const target = /** @type {any} */ (buffer.subarray(offset))
-  if (target.setFromBase64) return target.setFromBase64(text, { alphabet: 'base64url' }).written
-
-  // Older browsers have only this slower way.
-  const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
-  for (let i = 0; i < binary.length; i++) target[i] = binary.charCodeAt(i)
-  return binary.length
-}
-
-/**
- * The payloads of a company's offers; undefined for one that cannot be read. They are decoded as one JSON array, which
- * is much faster.
- * @param {any[]} texts
- * @returns {any[]}
- */
-function payloadsOf(texts) {
+function payloadOf(text) {
   try {
-    let end = 0
-    for (const text of texts) {
-      const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
-      end += decodeAt(part, end)
-      buffer[end++] = comma
-    }
-
-    const json = decoder.decode(buffer.subarray(0, end))
-    const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
-    if (payloads.length === texts.length + 1) return payloads
+    const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
+    return JSON.parse(decoder.decode(nativeFromBase64?.(part, { alphabet: 'base64url' }) ?? fromBase64(part)))
   } catch {
-    // One of them is malformed, so read them one by one.
+    return undefined
   }
-  return texts.length > 1 ? texts.map((text) => payloadsOf([text])[0]) : []
 }
 
 /**
@@ -87,9 +62,8 @@ export function readOffers(list, now = Date.now() / 1000) {
   const validOffers = []
   for (const { offers, ...company } of list.companies) {
     const texts = Array.isArray(offers) ? offers.slice(0, maxOffers) : []
-    const payloads = payloadsOf(texts)
-    for (let i = 0; i < texts.length; i++) {
-      const { iss, id, exp, title, tags, authorization_details: details } = payloads[i] ?? {}
+    for (const text of texts) {
+      const { iss, id, exp, title, tags, authorization_details: details } = payloadOf(text) ?? {}
       const { life, consideration, terms } = details?.[0] ?? {}
       const days = daysOf(life)
       const worth = worthOf(consideration, days)
@@ -97,7 +71,7 @@ export function readOffers(list, now = Date.now() / 1000) {
 
       const isWellFormed = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
       if (isWellFormed && iss === company.id && now < exp && worth >= 0) {
-        validOffers.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
+        validOffers.push({ text, company, id, title, tags, days, worth, currency, terms: terms?.uri })
       }
     }
   }
