@@ -146,6 +146,12 @@ func TestIsUTF8NeedsEvidence(t *testing.T) {
 	}
 }
 
+func TestValueIsUTF8(t *testing.T) {
+	if got, want := Value(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // The column of strands is the one that the flag names, or one with digests, or else one whose header says so. want counts
 // from 0, and -1 means that there is none.
 func TestFindLocatesStrandColumn(t *testing.T) {
