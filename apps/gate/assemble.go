@@ -40,7 +40,8 @@ func (g *Gate) assembleAccess() {
 	_, exclusive := c.Rows.(storage.Exclusive)
 
 	g.parties = parties.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
-	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID}
+	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
+		ReloadKey: c.ReloadKey}
 
 	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
 	g.access = &grants.Checker{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider, Receipts: g.receipts,
@@ -104,8 +105,8 @@ func (g *Gate) assembleCustomers() {
 		Grants: g.grants, Trash: g.trash, Places: g.places, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
 		Retention: &grants.Retention{Store: s, Now: g.provider.EarliestNow, Keep: c.KeepGrants}, Now: now}
 
-	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
-		orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
+	g.customers = &Customers{store: s, invitations: invitations, places: g.places, meter: g.meter, parties: g.parties,
+		trash: g.trash, orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
 		readOnly: rows.ReadOnly(c.ReadOnly)}
 }
 

@@ -39,6 +39,10 @@ type Config struct {
 	Key   jws.Signer
 	KeyID string
 
+	// ReloadKey returns the key that is to replace Key, and may be nil. The gate changes to that key once the provider's record
+	// lists it, under KeyID if that is not empty. It is called for each request, so it must be quick.
+	ReloadKey func() jws.Signer
+
 	// Trust and Resolver configure the resolver with which the gate gets proved records from the registries. The gate
 	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. Without
 	// Resolver.Timeout, a node may be silent for 3 s (10 s if it is slow), and take resolver.GenerousTimeout in all.

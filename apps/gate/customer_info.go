@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
 )
@@ -14,6 +15,17 @@ type (
 	Usage      = accounts.MonthRow
 	Invitation = accounts.Invitation
 )
+
+// The arguments and results of Customers.InviteAll.
+type (
+	InvitationBatch   = places.Batch
+	InvitationRequest = accounts.Request
+	InvitedFolder     = accounts.Folder
+	Invited           = places.Invited
+)
+
+// MaxInvitedFolders is the most folders in one invitation.
+const MaxInvitedFolders = places.MaxInvitedFolders
 
 // Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault.
 type Customer struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/maintenance"
 	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 	"github.com/dcann/dcann/registry"
@@ -29,6 +30,7 @@ import (
 type Customers struct {
 	store       rows.Store
 	invitations *accounts.Invitations
+	places      *places.Set
 	meter       *accounts.Meter
 	parties     *parties.Resolver
 	trash       *trash.Bin
@@ -42,11 +44,25 @@ type Customers struct {
 
 // Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
 func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
-	if err := cs.readOnly.Check(); err != nil {
+	results, err := cs.InviteAll(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
+	if err != nil {
 		return "", Invitation{}, err
 	}
+	return results[0].Code, results[0].Invitation, results[0].Refusal
+}
 
-	return cs.invitations.Add(ctx, valid, profile)
+// InviteAll issues invitations, which may carry existing folders at the upstream. Whoever redeems such a code gets its folders,
+// as by Gate.AddPlace. It returns a result for each request.
+func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]Invited, error) {
+	if err := cs.readOnly.Check(); err != nil {
+		return nil, err
+	}
+	return cs.places.Invite(ctx, batch)
+}
+
+// RedeemedBy returns the passport that has redeemed the invitation with this id. The reason is vault.Conflict if nobody has.
+func (cs *Customers) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
+	return cs.invitations.RedeemedBy(ctx, id)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.

@@ -209,5 +209,8 @@ func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties
 // ResolverStats is resolver.Resolver.Stats, for the gate's own resolver.
 func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
 
+// KeyWarnings says if the gate cannot change to the key of Config.ReloadKey yet.
+func (g *Gate) KeyWarnings() []string { return g.provider.KeyWarnings() }
+
 // RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may be a theft.
 func (g *Gate) RotationKeysChanged() bool { return g.provider.RotationKeysChanged() }

@@ -134,6 +134,29 @@ func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) erro
 	return c.writeJSON(http.StatusOK, p)
 }
 
+// redeem answers POST dcann/invitation.
+func (h *handlers) redeem(c *call) error {
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+
+	body, err := c.body(wire.TypeJSON, grant.MaxText)
+	if err != nil {
+		return err
+	}
+	var request vault.Redemption
+	if err := jws.DecodeJSON(body, &request); err != nil {
+		return err
+	}
+
+	redeemed, err := h.places.Redeem(c.r.Context(), who.Resolved, request)
+	if err != nil {
+		return err
+	}
+	return c.writeJSON(http.StatusOK, redeemed)
+}
+
 // disclose answers a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
 func (h *handlers) disclose(c *call, id, text string) error {
 	d, err := registry.ParseDisclosure(text)

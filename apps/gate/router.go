@@ -127,6 +127,8 @@ func (rt *router) route(c *call) error {
 		return c.dispatch("token", rt.handlers.token, http.MethodPost)
 	case route == vault.PathHolder:
 		return c.dispatch("holder", rt.handlers.listHolder, http.MethodGet)
+	case route == vault.PathInvitation:
+		return c.dispatch("places", rt.handlers.redeem, http.MethodPost)
 	case route == vault.PathGrants:
 		return c.dispatch("grants", rt.handlers.deposit, http.MethodPost)
 	case isGrant: // not a DELETE, so this only reports the allowed method

@@ -168,3 +168,28 @@ func TestRevocationWaitsForABusySigner(t *testing.T) {
 		s.equal("receipts", s.events(s.holder()), "granted revoked")
 	})
 }
+
+func TestReloadedKeySignsOnceTheRecordListsIt(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		var inFile atomic.Pointer[jws.Signer]
+		s := newScene(t, func(c *gate.Config) {
+			inFile.Store(new(c.Key))
+			c.ReloadKey = func() jws.Signer { return *inFile.Load() }
+		})
+		expectValidReceipt := func(warnings int) {
+			t.Helper()
+			s.Refresh()
+			s.noError(must(s.holder().Revoke(t.Context(), s.giveGrant(nil).Name)).Verify(&s.vault.Record.Record))
+			s.equal("warnings", len(s.vault.Gate.KeyWarnings()), warnings)
+		}
+
+		inFile.Store(new(jws.Signer(must(jws.GenerateKey(jws.Ed25519)))))
+		expectValidReceipt(1)
+
+		inFile.Store(new(s.vault.AddKey("next", registry.UseSign, jws.ES256).Key))
+		s.vault.Keys[0].Retired = new(s.Now().Unix())
+		s.vault.Update()
+		expectValidReceipt(0)
+		s.noError(s.read(s.shopSession(s.giveGrant(nil))))
+	})
+}

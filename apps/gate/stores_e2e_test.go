@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/upstream"
 	"github.com/dcann/dcann/apps/storage/bucket"
 	"github.com/dcann/dcann/apps/storage/postgres"
 	"github.com/dcann/dcann/apps/storage/storagetest"
@@ -212,4 +213,27 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 
 	// The holder is told of one period in which writes may have been lost.
 	s.equal("lost spans", len(s.lostSpans()), 1)
+}
+
+// Unlike the embedded store, PostgreSQL runs transactions at the same time.
+func TestCodeWorksOnceOnPostgres(t *testing.T) {
+	folders := []string{"a/1", "a/2", "a/3"}
+	storage := httptest.NewServer(webDAV(foldersWithFile(t, folders...)))
+	t.Cleanup(storage.Close)
+	url := storagetest.Postgres(t)(t)
+	connect := func(c *gate.Config) {
+		rows := must(postgres.Open(t.Context(), url))
+		t.Cleanup(func() { rows.Close() })
+		c.Rows = rows
+		c.Upstream = must(upstream.New(storage.URL, upstream.Options{}))
+		c.Revocations = filepath.Join(t.TempDir(), "journal")
+		c.Limits.LookupsPerSecond = -1
+	}
+
+	s := sceneIn(gatetest.New(t), connect)
+	connect(&s.vault.Config)
+	s.roundRobin([2]*gate.Gate{s.vault.Gate, s.vault.Sibling()})
+	for _, folder := range folders {
+		checkCodeWorksOnce(s, folder)
+	}
 }

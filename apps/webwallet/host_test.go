@@ -224,7 +224,7 @@ func checkFirstLoad(t *testing.T, h *Host) {
 	}
 
 	t.Logf("%d bytes", size)
-	if size > 176_000 {
-		t.Errorf("the first load has %d bytes, compressed, want at most 176,000", size)
+	if size > 177_000 {
+		t.Errorf("the first load has %d bytes, compressed, want at most 177,000", size)
 	}
 }

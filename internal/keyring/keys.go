@@ -37,6 +37,7 @@ type Keyring struct {
 	unsealed   map[string]unsealing // by the content of the file
 
 	unattended bool
+	noPrompts  bool
 	agentKeys  []jws.PrivateKey
 }
 

@@ -17,6 +17,8 @@ const (
 	PathReceipts = "dcann/receipts"
 	PathNews     = "dcann/news"
 	PathDeleted  = "dcann/deleted" // + "/" + the id of a Deleted
+
+	PathInvitation = "dcann/invitation"
 )
 
 // WellKnown is where the metadata of RFC 8414 are: between the issuer's host and its path.

@@ -13,10 +13,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The calls at the operator's socket. Each is a POST of a Call as JSON.
+// The calls at the operator's socket. Each is a POST of a Call as JSON. PathInvite, PathCustomer, PathSetCustomer, PathBlock and
+// PathErase are supported for providers' own programs (docs/apps/gate-admin.md), so they must stay compatible.
 const (
 	PathInvite      = "/v1/invite"
-	PathInvitations = "/v1/invitations" // answers with an array of gate.Invitation, in any order
+	PathInviteList  = "/v1/invitations/add" // answers with an array of Invitation, one for each of Call.Invitations
+	PathInvitations = "/v1/invitations"     // answers with an array of gate.Invitation, in any order
 	PathCancel      = "/v1/invitations/cancel"
 	PathCustomers   = "/v1/customers" // answers with an array of gate.Customer
 	PathCustomer    = "/v1/customers/show"
@@ -55,6 +57,13 @@ type Call struct {
 	KeepFiles    bool           `json:"keepFiles,omitzero"`
 	Month        string         `json:"month,omitzero"`
 	Profile      ProfileChanges `json:"profile,omitzero"`
+
+	// As in gate.InvitationRequest, and for PathInviteList as in gate.InvitationBatch.
+	Secret      string                   `json:"secret,omitzero"`
+	Folders     []gate.InvitedFolder     `json:"folders,omitempty"`
+	Invitations []gate.InvitationRequest `json:"invitations,omitempty"`
+	Run         string                   `json:"run,omitzero"`
+	Recover     bool                     `json:"recover,omitzero"`
 }
 
 // Invitation is the answer to PathInvite.
@@ -62,6 +71,8 @@ type Invitation struct {
 	Code  string    `json:"code"`
 	Until time.Time `json:"until"`
 	ID    string    `json:"id"`
+
+	Refusal string `json:"refusal,omitzero"` // only at PathInviteList, where Code is also empty for an earlier invitation
 }
 
 // AddedPlace is the answer to PathAddPlace.
@@ -102,7 +113,8 @@ type ProfileChanges struct {
 	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
 }
 
-func (c ProfileChanges) apply(t *gate.Profile) {
+// Apply sets these members in t.
+func (c ProfileChanges) Apply(t *gate.Profile) {
 	setIf(&t.Label, c.Label)
 	setIf(&t.Plan, c.Plan)
 	setIf(&t.QuotaBytes, c.QuotaBytes)

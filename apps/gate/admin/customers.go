@@ -16,16 +16,35 @@ import (
 // customerRoutes adds the calls about customers and invitations.
 func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Call) (any, error))) {
 	reply(PathInvite, func(ctx context.Context, c Call) (any, error) {
-		var profile gate.Profile
-		c.Profile.apply(&profile)
-		code, i, err := cs.Invite(ctx, time.Duration(c.ValidSeconds)*time.Second, profile)
-		return Invitation{code, i.Until, i.ID}, err
+		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
+		c.Profile.Apply(&request.Profile)
+		results, err := cs.InviteAll(ctx, gate.InvitationBatch{Valid: c.valid(), Requests: []gate.InvitationRequest{request}})
+		if err != nil {
+			return nil, err
+		}
+		return invitationOf(results[0]), results[0].Refusal
+	})
+	reply(PathInviteList, func(ctx context.Context, c Call) (any, error) {
+		batch := gate.InvitationBatch{Valid: c.valid(), Requests: c.Invitations, Run: c.Run, Recover: c.Recover}
+		results, err := cs.InviteAll(ctx, batch)
+		var all []Invitation
+		for _, result := range results {
+			all = append(all, invitationOf(result))
+		}
+		return all, err
 	})
 	reply(PathCancel, func(ctx context.Context, c Call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
 
-	reply(PathCustomer, func(ctx context.Context, c Call) (any, error) { return cs.Get(ctx, c.Passport) })
+	reply(PathCustomer, func(ctx context.Context, c Call) (_ any, err error) {
+		if c.Passport == "" && c.ID != "" {
+			if c.Passport, err = cs.RedeemedBy(ctx, c.ID); err != nil {
+				return nil, err
+			}
+		}
+		return cs.Get(ctx, c.Passport)
+	})
 	reply(PathSetCustomer, func(ctx context.Context, c Call) (any, error) {
-		if err := cs.Change(ctx, c.Passport, c.Profile.apply); err != nil {
+		if err := cs.Change(ctx, c.Passport, c.Profile.Apply); err != nil {
 			return nil, err
 		}
 		return cs.Get(ctx, c.Passport)
@@ -37,6 +56,18 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		return cs.Get(ctx, c.Passport)
 	})
 	reply(PathErase, func(ctx context.Context, c Call) (any, error) { return erase(ctx, cs, c) })
+}
+
+func (c Call) valid() time.Duration {
+	const century = 100 * 365 * 24 * 3600 // a longer time could overflow
+	return time.Duration(min(max(c.ValidSeconds, -century), century)) * time.Second
+}
+
+func invitationOf(result gate.Invited) Invitation {
+	if result.Refusal != nil {
+		return Invitation{Refusal: result.Refusal.Error()}
+	}
+	return Invitation{Code: result.Code, Until: result.Until, ID: result.ID}
 }
 
 // listCustomers writes the customer with the call's passport if there is one, or else those of the call's month. It keeps no

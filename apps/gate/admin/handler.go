@@ -109,6 +109,9 @@ func (c Call) logged(route string) Call {
 		c.Path = ""
 	}
 	c.Profile.Label = nil
+	c.Secret = ""
+	c.Folders = nil
+	c.Invitations = nil
 	return c
 }
 
@@ -116,7 +119,8 @@ func (c Call) logged(route string) Call {
 func answer(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
 	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
 		var c Call
-		if err := json.UnmarshalRead(io.LimitReader(r.Body, 64<<10), &c, json.RejectUnknownMembers(true)); err != nil {
+		const maxBody = 8 << 20 // a batch of invitations
+		if err := json.UnmarshalRead(io.LimitReader(r.Body, maxBody), &c, json.RejectUnknownMembers(true)); err != nil {
 			return grant.Errorf(vault.Invalid,
 				"the gate does not understand this call: use the same version of dcann as the gate: %v", err)
 		}

@@ -151,7 +151,9 @@ paths:
             schema:
               type: object
               properties:
-                invitation: {type: string, description: "An invitation code, if the provider requires one for new customers."}
+                invitation:
+                  type: string
+                  description: An invitation code, if the provider requires one for new customers. A code with folders is refused.
                 disclosure: {type: string, description: The disclosure of the strand that points to this place.}
                 from: {$ref: "#/components/schemas/End", description: Starts a move into this place from the given one.}
                 room:
@@ -210,6 +212,44 @@ paths:
           schema: {type: string, enum: [all, some]}
       responses:
         "204": {description: The place was deleted.}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/invitation:
+    post:
+      operationId: redeemInvitation
+      summary: Redeem an invitation with folders
+      description: >-
+        Gives the holder a place for each existing folder that the invitation carries. The same holder can safely repeat the
+        request. See "An invitation with folders" in `FORMAT.md`.
+      security: [{token: [holder]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [invitation]
+              properties:
+                invitation: {type: string, description: "The whole code, `SECRET@PROVIDER`."}
+                taken: {type: array, items: {type: string}, description: "The IDs that the passport uses, which no new place gets."}
+      responses:
+        "200":
+          description: The holder's places in the invitation's folders.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [places]
+                properties:
+                  places:
+                    type: array
+                    description: One place for each folder.
+                    items:
+                      type: object
+                      required: [id, path, class]
+                      properties:
+                        id: {type: string, description: The ID for its strand.}
+                        path: {type: string, description: The place's path.}
+                        class: {type: array, items: {type: string}, description: The data classes that the provider names for its files.}
         default: {$ref: "#/components/responses/Problem"}
   /dcann/holder:
     get:

@@ -36,6 +36,9 @@ func isPortable(name string) bool {
 	return portableNames.MatchString(name) && !filteredNames.MatchString(name)
 }
 
+// addressNames are e-mail addresses, by which many servers name their accounts' folders.
+var addressNames = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]*@[A-Za-z0-9.-]*[A-Za-z0-9]$`)
+
 // fold normalises a name, so that names which some server treats as the same become equal.
 func fold(name string) string { return strings.ToLower(norm.NFC.String(strings.TrimRight(name, ". "))) }
 
@@ -136,9 +139,9 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
 func (f folder) listedName(ctx context.Context, dir, name string) (string, error) {
-	// A listing can be long, so try a shortcut. A portable name can differ from the stored one only in case. If the name
-	// with swapped case does not exist, the server is case-sensitive, and so the name is exact.
-	if isPortable(name) {
+	// A listing can be long, so try a shortcut. A portable name or an address can differ from the stored one only in case.
+	// If the name with swapped case does not exist, the server is case-sensitive, and so the name is exact.
+	if isPortable(name) || addressNames.MatchString(name) {
 		swapped := strings.Map(swapCase, name)
 		if swapped == name {
 			return name, nil

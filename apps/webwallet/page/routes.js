@@ -27,6 +27,7 @@ export const routes = [
   { hash: /^#\/data\/([^/]+)\/edit$/, tab: 'data', load: () => import('./screens/folder-form.js') },
   { hash: /^#\/data\/([^/]+)\/publish$/, tab: 'data', load: () => import('./screens/publish.js') },
   { hash: /^#\/data\/([^/]+)\/file\/(.+)$/, tab: 'data', load: () => import('./screens/file.js') },
+  { hash: /^#\/invitation$/, tab: 'data', load: () => import('./screens/invitation.js') },
   { hash: /^#\/deleted$/, tab: 'data', load: () => import('./screens/deleted.js') },
   { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
   { hash: /^#\/import(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/import.js') },

@@ -40,6 +40,7 @@ var guardLines = map[string]string{
 	"connector export":      "connector export --api $server --secret-file $list purchase ./export.csv",
 	"connector rotate-keys": "connector rotate-keys --admin $admin",
 	"connector init":        strings.Replace(connectorInit, "--trust $trust ", "", 1) + "./connector",
+	"gate init":             strings.Replace(gateInit, "--trust $trust ", "", 1) + "./gate",
 	"health":                "health",
 	"offer add":             strings.NewReplacer("$out", "./offers", "--trust $trust ", "").Replace(offerAdd) + "bicycle",
 	"offer check":           "offer check $shop",

@@ -34,6 +34,8 @@ const (
 		"--member a=$key --member b=$otherKey --member c=$shopKey"
 	connectorInit = "connector init --trust $trust --name Shop --url https://shop.example --redirect-uri https://shop.example/back " +
 		"--scope profile,purchases --dir "
+	gateInit   = "gate init --trust $trust --name Vault --url https://vault.example --dir "
+	inviteList = "gate invite --admin $gateAdmin $newAccounts --out $out"
 	sealKey    = "key seal --passphrase-file $passphrase $out"
 	watchAlice = "watch --until-now --trust $trust --state $out $alice"
 	benchFill  = "bench fill --provider $vault --conns 1 --batch 50 --ids $out -n "
@@ -125,4 +127,6 @@ var writers = []writer{
 		"; zone sign --instead --key $otherKey $dir/D/proposal.json; zone sign --instead --key $shopKey $dir/D/proposal.json" +
 		"; country pack --dir $dir/D"},
 	{line: connectorInit + "$dir/c"},
+	{line: gateInit + "$dir/g"},
+	{line: inviteList, setup: inviteList, server: "operator", replaces: true, preserves: keepsLines},
 }

@@ -182,6 +182,9 @@ func (f *writerFixture) withFaults(name string, server http.Handler) http.Handle
 // may close the passport.
 func (f *writerFixture) expand(line string) (args []string) {
 	f.vars["fresh"] = f.alice.file(rand.Text())
+	if strings.Contains(line, "$newAccounts") {
+		f.vars["newAccounts"] = f.alice.writeFile("accounts", "account\n"+rand.Text()+"\n")
+	}
 	if strings.Contains(line, "$leaver") && f.vars["leaver"] == "" {
 		leaver, _ := f.deployment.addHolder(f.gate)
 		f.vars["leaver"] = leaver.file("wallet")

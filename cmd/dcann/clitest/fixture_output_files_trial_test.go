@@ -21,7 +21,7 @@ import (
 var (
 	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
 	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
-	sideFile   = regexp.MustCompile(`\.(lock|partial|resume|progress|unanswered)$`) // lets the next run go on
+	sideFile   = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`) // lets the next run go on
 )
 
 // tree has the content of each file below $dir, by its path.

@@ -130,6 +130,12 @@ var holderActions = actionTable{
 		return c.action("vault", "add", "health", "--class", "Health").
 			verifiedBy(func() bool { return c.place(f.first, "health").State == vault.Ready })
 	},
+	"vault join": func(f *proxyFixture) action {
+		g := f.gateWithUpstream()
+		code := f.orgAdmin.mustRun(g.adminArgs("invite", "--class", "Health", "--folder", f.storage.addFolder(f.uniqueName()))...)
+		c := f.newCustomer()
+		return c.action("vault", "join", code).verifiedBy(func() bool { return c.place(g, "files").State == vault.Ready })
+	},
 	"vault put": func(f *proxyFixture) action {
 		c := f.anyCustomer()
 		text := f.uniqueName()

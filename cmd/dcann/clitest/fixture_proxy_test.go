@@ -33,6 +33,9 @@ type proxyFixture struct {
 	*deployment
 	proxy          faultproxy.Proxy
 	first, second  *proxiedGate
+	front          frontend
+	third          *proxiedGate // see gateWithUpstream
+	storage        *storage
 	trust, sockets string // a file and a directory
 	attestor       registry.ID
 	club           *club
@@ -64,21 +67,32 @@ func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 			return s.Listener.Addr().String()
 		}
 	}
-	f.first = f.startGate("First", front)
-	f.second = f.startGate("Second", front)
+	f.front = front
+	f.first = f.startGate("First")
+	f.second = f.startGate("Second")
 	return f
+}
+
+// gateWithUpstream starts a gate in front of f.storage on first use.
+func (f *proxyFixture) gateWithUpstream() *proxiedGate {
+	if f.third == nil {
+		f.storage = newStorage(f.t)
+		f.third = f.startGate("Third", "--upstream", f.storage.url)
+	}
+	return f.third
 }
 
 func onLocalhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-func (f *proxyFixture) startGate(name string, front frontend) *proxiedGate {
+func (f *proxyFixture) startGate(name string, flags ...string) *proxiedGate {
 	address := freeAddress(f.t)
 	socket := filepath.Join(f.sockets, name)
 	g := &proxiedGate{admin: "unix:" + socket + "-proxy"}
-	g.url = "http://" + onLocalhost(front(&f.proxy, forwardTo("tcp", address))) + "/"
+	g.url = "http://" + onLocalhost(f.front(&f.proxy, forwardTo("tcp", address))) + "/"
 	g.id = string(f.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
-	f.serve("gate", "--provider", g.id, "--sign-key", f.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
-		"--admin", "unix:"+socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1")
+	f.serve(append([]string{"gate", "--provider", g.id, "--sign-key", f.orgAdmin.file(name + " sign"), "--http", address,
+		"--min-free", "1MiB", "--admin", "unix:" + socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1"},
+		flags...)...)
 
 	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
 	f.check(err)

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -59,6 +60,33 @@ func leakTokenSecret(t *testing.T) leak {
 		useNew: func() error {
 			_, err := alice.readFile(alice.Session, "a.txt") // her session still has the old token
 			return err
+		},
+	}
+}
+
+// leakInvitation copies a file with two codes, since the first use spends one.
+func leakInvitation(t *testing.T) leak {
+	p := goLive(t)
+	listAccounts(p.person, p.storage, 2)
+	p.runLine(inviteAccounts)
+	leaked := readCodes(t, p.file("codes.csv"), ',')
+
+	account := -1
+	return leak{
+		useOld: func() error {
+			account++
+			return p.newHolder().tryLine("vault join %s", leaked[strconv.Itoa(account)])
+		},
+		remedy: func() {
+			list := p.runLine("gate invitation list --config ./vault/gate.yaml -o csv")
+			open := regexp.MustCompile(`(\w+),1,.*,open,`).FindStringSubmatch(list)
+			p.runLine("gate invitation cancel --config ./vault/gate.yaml %s", open[1])
+			p.writeFile("codes.csv", "")
+			p.runLine(inviteAccounts)
+		},
+		refusal: "used or expired",
+		useNew: func() error {
+			return p.newHolder().tryLine("vault join %s", readCodes(t, p.file("codes.csv"), ',')["1"])
 		},
 	}
 }

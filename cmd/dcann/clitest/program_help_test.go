@@ -69,7 +69,7 @@ func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	for audience, job := range map[string]string{
 		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
 		"companies":    "trust.*watch.*connector init.*key new.*org create.*request.*fetch grant.*fetch get",
-		"providers":    "key new.*org create.*--domain.*trust.*gate --provider.*org show.*gate invite",
+		"providers":    "trust.*gate init.*gate --config.*gate invite.*gate backup",
 		"operators":    "cluster init.*serve.*org accredit.*backup.*policy submit",
 		"verification": "trust.*resolve.*prove.*verify.*audit",
 	} {

@@ -25,7 +25,8 @@ var directWriters = map[string]string{
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
 		"cli/lists/run.go cli/lists/spool.go",
 	"it edits a file that it has parsed": "commands/keycmd/seal.go",
-	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/connectorcmd/init_files.go",
+	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/gateinitcmd/ apps/orginit/",
+	"it only appends to its own file":    "apps/gatecmd/invite_codes.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
 		"apps/gatecmd/restore.go commands/benchcmd/store.go " +
 		"commands/zonecmd/zone.go",

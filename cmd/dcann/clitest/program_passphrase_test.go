@@ -24,6 +24,7 @@ func TestTypedPassphraseFileIsNeverIgnored(t *testing.T) {
 		"backup --admin unix:none --to":           "--recipient",
 		"gate backup --admin unix:none --to":      "--recipient",
 		"connector backup --admin unix:none --to": "--recipient",
+		"gate init --dir":                         "key seal",
 		"connector init --dir":                    "key seal",
 		cluster:                                   "key seal",
 	} {

@@ -26,6 +26,7 @@ var secrets = map[string]struct {
 	"a company's or a coalition's signing key": {start: leakCompanyKey},
 	"an attestor's signing key":                {start: leakAttestorKey},
 
+	"an invitation with folders":    {start: leakInvitation},
 	"a gate's token secret":         {start: leakTokenSecret},
 	"a connector's login keys":      {start: leakLoginKeys},
 	"an application's secret":       {start: leakApplicationSecret},

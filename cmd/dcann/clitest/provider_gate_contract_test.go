@@ -81,6 +81,14 @@ func TestGateContract(t *testing.T) {
 		f.check(err)
 		f.check(c.DeletePlace(ctx, "purchases", f.path))
 
+		// An invitation with folders needs an upstream, and so another store.
+		f.stop(os.Interrupt)
+		files := newStorage(t)
+		f.start("--upstream", files.url, "--data", f.file("other"), "--revocations", f.file("other-journal"))
+		code := f.runLine("gate invite --config %s --data ./other --class Health --folder %s", f.config, files.addFolder("a"))
+		_, err = f.client().Redeem(ctx, vault.Redemption{Invitation: code})
+		f.check(err)
+
 		f.contract.CheckAllSeen()
 	})
 }

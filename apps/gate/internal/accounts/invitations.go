@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -20,7 +21,7 @@ import (
 )
 
 // This file manages invitations: one-time codes with which a passport becomes a customer of the vault. An invitation carries
-// the Profile, such as the quota, that the new customer gets.
+// the Profile, such as the quota, that the new customer gets, and may carry folders that have the customer's files.
 //
 // An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation has the expiry time, and
 // exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and stays afterwards.
@@ -30,12 +31,19 @@ import (
 type Invitation struct {
 	ID string `json:"id"`
 	Profile
+	Folders  []Folder    `json:"folders,omitempty"`
 	Status   string      `json:"status"` // open, expired or redeemed
 	Created  time.Time   `json:"created,omitzero"`
 	Until    time.Time   `json:"until"`
 	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
 	Redeemed time.Time   `json:"redeemed,omitzero"`
 }
+
+const (
+	statusOpen     = "open"
+	statusExpired  = "expired"
+	statusRedeemed = "redeemed"
+)
 
 // Compare orders invitations by their creation, and those of one second by their id.
 func (i Invitation) Compare(other Invitation) int {
@@ -47,6 +55,25 @@ type InvitationRow struct {
 	Profile                  Profile
 	Created, Until, Redeemed int64
 	By                       registry.ID // the passport that redeemed it
+	Folders                  []Folder    `cbor:",omitempty"`
+}
+
+// readInvitation returns an invitation's row, after expireIfInDoubt.
+func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
+	found = t.Get(rows.PrefixInvitationInfo+hash, &row)
+	row.expireIfInDoubt(t)
+	return row, found
+}
+
+// expireIfInDoubt ends an invitation with folders at a restore that lacked a journal, which may have had its redemption or its
+// cancellation.
+func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
+	if len(row.Folders) == 0 {
+		return
+	}
+	if restored := rollback.ReadHistory(t).Incomplete; row.Created <= restored {
+		row.Until = min(row.Until, restored)
+	}
 }
 
 // hashOfCode returns the hash under which a code's rows are stored. It ignores case, spaces, and quotes or dots around the
@@ -58,8 +85,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// InvitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations are
-// repeated after a restore. Its first 12 characters are the invitation's id.
+// InvitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations and
+// redemptions are repeated after a restore. Its first 12 characters are the invitation's id.
 func InvitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
 
 const idLength = 12
@@ -67,14 +94,15 @@ const idLength = 12
 func invitationID(hash string) string { return InvitationAlias(hash)[:idLength] }
 
 func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
-	status := "open"
+	status := statusOpen
 	if row.By != "" {
-		status = "redeemed"
+		status = statusRedeemed
 	} else if now.Unix() >= row.Until {
-		status = "expired"
+		status = statusExpired
 	}
-	return Invitation{ID: invitationID(hash), Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
-		Until: rows.TimeOrZero(row.Until), Passport: row.By, Redeemed: rows.TimeOrZero(row.Redeemed)}
+	return Invitation{ID: invitationID(hash), Profile: row.Profile, Folders: row.Folders, Status: status,
+		Created: rows.TimeOrZero(row.Created), Until: rows.TimeOrZero(row.Until), Passport: row.By,
+		Redeemed: rows.TimeOrZero(row.Redeemed)}
 }
 
 // eachInvitation calls fn for each invitation in the order of the hashes, and stops at the first error. It holds one page at
@@ -133,6 +161,7 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 		}
 		var row InvitationRow
 		if rows.DecodeRow("", e.Value, &row) == nil {
+			row.expireIfInDoubt(t)
 			page[e.Key] = row
 		}
 	}
@@ -142,6 +171,7 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 // DropInvitation permanently invalidates a code, and deletes its profile.
 func DropInvitation(t *rows.Txn, hash string) {
 	t.Lock(registry.ID(rows.PrefixInvitation + hash))
+	unindex(t, hash)
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
 	t.Delete(rows.PrefixInvitationID + invitationID(hash))
@@ -155,26 +185,20 @@ type Invitations struct {
 	Required bool // gate.Config.Invitations
 }
 
-// Add stores a new invitation, and returns its code.
-func (is *Invitations) Add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
-	if valid <= 0 {
-		return "", Invitation{}, grant.Errorf(vault.Invalid,
-			"the invitation would be valid for %s: expected a positive duration, such as 48h", valid)
-	}
-	if err := profile.Check(); err != nil {
-		return "", Invitation{}, err
-	}
-
-	code = rows.RandomName()
-	now := is.Now()
-	hash := hashOfCode(code)
-	row := InvitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
-	return code, row.toAPI(hash, now), is.Store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
-		t.Put(rows.PrefixInvitation+hash, row.Until)
-		t.Put(rows.PrefixInvitationInfo+hash, row)
-		t.Put(rows.PrefixInvitationID+invitationID(hash), hash)
+// RedeemedBy returns the passport that has redeemed the invitation with this id.
+func (is *Invitations) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
+	var row InvitationRow
+	err := is.Store.View(ctx, func(t *rows.Txn) error {
+		var hash string
+		if !t.Get(rows.PrefixInvitationID+id, &hash) || !t.Get(rows.PrefixInvitationInfo+hash, &row) {
+			return errNoInvitation
+		}
+		if row.By == "" {
+			return grant.Errorf(vault.Conflict, "nobody has redeemed this invitation")
+		}
 		return nil
 	})
+	return row.By, err
 }
 
 // Each calls fn for each invitation, in no useful order, and stops at the first error.
@@ -233,6 +257,10 @@ func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ er
 var ErrRemoved = grant.Errorf(vault.InvitationNeeded,
 	"the provider has removed this customer: ask the provider for a new invitation")
 
+// ErrBadCode does not tell a stranger whether a code has ever existed.
+var ErrBadCode = grant.Errorf(vault.InvitationNeeded,
+	"the invitation is mistyped, used or expired: ask the provider for a new one")
+
 // Admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
 // customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an
 // invalid code.
@@ -261,19 +289,55 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 	case code == "":
 		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
 	default:
-		return grant.Errorf(vault.InvitationNeeded, "the invitation is mistyped, used or expired: ask the provider for a new one")
+		return ErrBadCode
 	}
 
-	// Redeem the code.
 	row := InvitationRow{Until: until}
 	t.Get(rows.PrefixInvitationInfo+hash, &row)
+	is.use(t, passport, hash, row, row.Profile)
+	return nil
+}
+
+// Redeem uses up the code of an invitation with folders, and returns them. The caller assigns them in the same transaction,
+// unless again says that this passport has redeemed the code before.
+func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
+	hash := hashOfCode(code)
+	t.Lock(registry.ID(rows.PrefixInvitation + hash))
+	t.Lock(rows.PrefixPlace)
+	row, _ := readInvitation(t, hash)
+
+	switch {
+	case t.Account(passport).Blocked:
+		return nil, false, rows.ErrBlocked
+	case len(row.Folders) == 0:
+		return nil, false, ErrBadCode
+	case row.By == passport:
+		return row.Folders, true, nil
+	case row.toAPI(hash, is.Now()).Status != statusOpen:
+		return nil, false, ErrBadCode
+	case row.Created <= rollback.ReadHistory(t).PurgeHoldStart(): // the journal of another gate is not replayed yet
+		return nil, false, grant.Errorf(vault.Unavailable, "the vault has lost recent changes, and cannot tell yet whether this "+
+			"invitation was used: try again later, or ask the provider for a new one")
+	}
+
+	// An existing customer keeps what the invitation does not set.
+	old := ReadCustomer(t, passport).Profile
+	profile := Profile{Label: cmp.Or(row.Profile.Label, old.Label), Plan: cmp.Or(row.Profile.Plan, old.Plan),
+		QuotaBytes: cmp.Or(row.Profile.QuotaBytes, old.QuotaBytes), QuotaFiles: cmp.Or(row.Profile.QuotaFiles, old.QuotaFiles)}
+	is.use(t, passport, hash, row, profile)
+	unindexFolders(t, hash, row)
+	return row.Folders, false, nil
+}
+
+// use records that a passport has redeemed an invitation, and gives it a profile.
+func (is *Invitations) use(t *rows.Txn, passport registry.ID, hash string, row InvitationRow, profile Profile) {
 	row.By = passport
-	row.Redeemed = now.Unix()
+	row.Redeemed = is.Now().Unix()
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Put(rows.PrefixInvitationInfo+hash, row)
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash), Version: journal.Redeemed})
 
 	c := ReadCustomer(t, passport)
-	c.Profile = row.Profile
+	c.Profile = profile
 	t.Put(rows.PrefixCustomer+string(passport), c)
-	return nil
 }

@@ -61,6 +61,10 @@ const ByProvider = "provider"
 // ByMove marks the deletion of a place at the end of a move, which leaves its folder at the upstream.
 const ByMove = "move"
 
+// Redeemed marks an EntryCancel whose invitation was used, so that a store which has lost that does not reopen it. 0.21.0 replays
+// it as a cancellation.
+const Redeemed = "redeemed"
+
 // Ending is the revocation of a grant, or its replacement if Successor is set.
 type Ending struct {
 	Grant     grant.Name

@@ -22,10 +22,11 @@ type Provider struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 
-	ID    registry.ID
-	Key   jws.Signer
-	KeyID string // as configured; may be empty
-	self  atomic.Pointer[ProvedIdentity]
+	ID        registry.ID
+	Key       jws.Signer        // at the start
+	KeyID     string            // as configured; may be empty
+	ReloadKey func() jws.Signer // gate.Config.ReloadKey
+	self      atomic.Pointer[ProvedIdentity]
 
 	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
 	rotation   atomic.Pointer[rotationCheck]
@@ -36,12 +37,13 @@ type Provider struct {
 // ProvedIdentity is an identity with its parsed URLs. It is immutable.
 type ProvedIdentity struct {
 	rows.Identity
-	issuers []Issuer  // the present one, and then the former one if there is any
-	asOf    time.Time // of the proof that it comes from; zero if it comes from the store
+	signer  jws.Signer // the private half of Key
+	issuers []Issuer   // the present one, and then the former one if there is any
+	asOf    time.Time  // of the proof that it comes from; zero if it comes from the store
 }
 
-func newProvedIdentity(stored rows.Identity, asOf time.Time) *ProvedIdentity {
-	self := &ProvedIdentity{Identity: stored, issuers: []Issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
+func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) *ProvedIdentity {
+	self := &ProvedIdentity{Identity: stored, signer: signer, issuers: []Issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
 	self.Base = self.issuers[0].Base
 	if stored.Former != "" {
 		self.issuers = append(self.issuers, parseIssuer(stored.Former))
@@ -54,7 +56,7 @@ func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
 
 // ResumeIdentity sets the identity that the gate stored in its last run. Any proof replaces it.
 func (pv *Provider) ResumeIdentity(last rows.Identity) {
-	pv.self.Store(newProvedIdentity(last, time.Time{}))
+	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
 }
 
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
@@ -114,10 +116,10 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 }
 
 // Watch refreshes the provider's record. While the provider's accreditation is pending it bypasses the cache, so that a new
-// gate serves within seconds of the accreditation. It logs the provider's first status, and each change.
-// Only one goroutine may call it.
+// gate serves within seconds of the accreditation. So it does while a reloaded key waits for the record. It logs the provider's
+// first status, and each change. Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
-	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending {
+	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Parties.GetFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)
@@ -149,22 +151,26 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.ID)
 	}
 
-	key := pv.Key.Public().Multikey()
-	keyIndex := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
-		return k.Key == key && k.Retired == nil && (pv.KeyID == "" || pv.KeyID == k.ID)
-	})
+	// A key that the record does not list yet must not stop the gate, so the one in use stays until then.
+	signer := pv.wantedKey()
+	keyIndex := pv.indexOf(signer, p.Record)
+	if keyIndex < 0 {
+		signer = pv.keyInUse()
+		keyIndex = pv.indexOf(signer, p.Record)
+	}
 	if keyIndex < 0 {
 		return grant.Errorf(grant.ProviderInactive, "the record of %s does not list the gate's key %s as a current sign key, "+
 			"or lists it under another key id",
-			p.ID, key)
+			p.ID, signer.Public().Multikey())
 	}
 
-	next := rows.Identity{Issuer: p.Record.Endpoints[0].URL, Key: key, KeyID: p.Record.Keys[keyIndex].ID}
+	listed := p.Record.Keys[keyIndex]
+	next := rows.Identity{Issuer: p.Record.Endpoints[0].URL, Key: listed.Key, KeyID: listed.ID}
 	if p.former.URL != "" {
 		next.Former = p.former.URL
 		next.FormerUntil = p.former.Replaced.Millis().Add(formerIssuerLife)
 	}
-	if !pv.replaceIdentity(next, p.asOf) {
+	if !pv.replaceIdentity(next, signer, p.asOf) {
 		return nil
 	}
 
@@ -179,7 +185,7 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
 }
 
 // replaceIdentity reports whether it has changed the identity. It ignores an older proof, which a concurrent request may hold.
-func (pv *Provider) replaceIdentity(next rows.Identity, asOf time.Time) bool {
+func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf time.Time) bool {
 	for {
 		old := pv.self.Load()
 		if old != nil {
@@ -188,12 +194,15 @@ func (pv *Provider) replaceIdentity(next rows.Identity, asOf time.Time) bool {
 				return false
 			}
 		}
-		if !pv.self.CompareAndSwap(old, newProvedIdentity(next, asOf)) {
+		if !pv.self.CompareAndSwap(old, newProvedIdentity(next, signer, asOf)) {
 			continue
 		}
 
 		if old != nil && old.Issuer != next.Issuer {
 			pv.Log.Info("gate URL changed", "issuer", next.Issuer, "former_issuer", old.Issuer)
+		}
+		if old != nil && old.Key != next.Key {
+			pv.Log.Info("signing key changed", "key_id", next.KeyID, "former_key_id", old.KeyID)
 		}
 		return true
 	}
@@ -201,5 +210,41 @@ func (pv *Provider) replaceIdentity(next rows.Identity, asOf time.Time) bool {
 
 // Signer returns the key that signs for the provider. Call it only once the identity is known.
 func (pv *Provider) Signer() grant.Signer {
-	return grant.Signer{ID: pv.ID, KeyID: pv.self.Load().KeyID, Key: pv.Key}
+	self := pv.self.Load()
+	return grant.Signer{ID: pv.ID, KeyID: self.KeyID, Key: self.signer}
+}
+
+// indexOf returns the index of a current key in the provider's record, or -1.
+func (pv *Provider) indexOf(signer jws.Signer, record *registry.Record) int {
+	key := signer.Public().Multikey()
+	return slices.IndexFunc(record.Keys, func(k registry.Key) bool {
+		return k.Key == key && k.Retired == nil && (pv.KeyID == "" || pv.KeyID == k.ID)
+	})
+}
+
+func (pv *Provider) wantedKey() jws.Signer {
+	if pv.ReloadKey == nil {
+		return pv.Key
+	}
+	return pv.ReloadKey()
+}
+
+func (pv *Provider) keyInUse() jws.Signer {
+	if self := pv.self.Load(); self != nil {
+		return self.signer
+	}
+	return pv.Key
+}
+
+func (pv *Provider) awaitsKey() bool {
+	return pv.wantedKey().Public().Multikey() != pv.keyInUse().Public().Multikey()
+}
+
+// KeyWarnings says if the record does not list a reloaded key.
+func (pv *Provider) KeyWarnings() []string {
+	if !pv.awaitsKey() {
+		return nil
+	}
+	return []string{"the signing key was replaced, but the provider's record does not list the new one, or lists it under another " +
+		"ID than the setting 'sign-key' names. The earlier key is in use until a restart: see dcann org update --help"}
 }

@@ -134,45 +134,59 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 		return Mapped{}, err
 	}
 
-	path := folder
-	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) error {
-		t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
-		for _, p := range t.PlacesOf(passport) {
-			if p.ID != id || p.Deleted != "" {
-				continue
-			}
-			if t.Folder(p.Path) != folder {
-				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-					"choose another id"+orUnassign, id, t.Folder(p.Path))
-			}
-			path = p.Path
-			if files.IsInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
-				return ps.claim(t, passport, folder)
-			}
-			return nil
-		}
-
-		if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
-			return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
-				`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
-		}
-		if t.FolderInUse(folder) {
-			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
-				folder)
-		}
-		if err := ps.claim(t, passport, folder); err != nil {
-			return err
-		}
-		t.ForgetRemains(passport, folder)
-
-		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
-			path = rows.MappedPrefix + rows.RandomName()
-			t.Put(rows.PrefixFolder+path, folder)
-			t.Put(rows.PrefixFolderPath+folder, path)
-		}
-		return ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
+	var path string
+	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) (err error) {
+		path, err = ps.assign(t, passport, id, folder)
+		return err
 	})
 	return Mapped{Path: path, Folder: folder}, err
+}
+
+// assign is AddAt within a transaction that has the passport's lock. It returns the place's path.
+func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
+	t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
+	for _, p := range t.PlacesOf(passport) {
+		if p.ID != id || p.Deleted != "" {
+			continue
+		}
+		if t.Folder(p.Path) != folder {
+			return "", grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
+				"choose another id"+orUnassign, id, t.Folder(p.Path))
+		}
+		if files.IsInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
+			return p.Path, ps.claim(t, passport, folder)
+		}
+		return p.Path, nil
+	}
+
+	if err := ps.checkFree(t, passport, folder); err != nil {
+		return "", err
+	}
+	if err := ps.claim(t, passport, folder); err != nil {
+		return "", err
+	}
+	t.ForgetRemains(passport, folder)
+
+	path = folder
+	if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
+		path = rows.MappedPrefix + rows.RandomName()
+		t.Put(rows.PrefixFolder+path, folder)
+		t.Put(rows.PrefixFolderPath+folder, path)
+	}
+	return path, ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
+}
+
+// checkFree fails unless a passport may get a folder. The caller has the lock rows.PrefixPlace.
+func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
+	if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
+		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
+			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
+	}
+	if t.FolderInUse(folder) {
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
+			folder)
+	}
+	return ps.Invitations.CheckUninvited(t, folder)
 }
 
 // claim writes to the journal that a folder at the upstream is a passport's, unless the journal has given it to another.
@@ -181,12 +195,20 @@ func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 		return nil
 	}
 
+	if err := checkUnclaimed(t, passport, folder); err != nil {
+		return err
+	}
+	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.Assigned, ps.Now())
+	return nil
+}
+
+// checkUnclaimed fails if the journal has given an overlapping folder to another passport.
+func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
 	if rival, found := t.RivalClaim(passport, folder); found {
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder that may still have files of an earlier customer, "+
 			`whose alias in the log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
 			orUnassign, folder, rival.Customer)
 	}
-	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.Assigned, ps.Now())
 	return nil
 }
 

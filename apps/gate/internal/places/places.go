@@ -54,6 +54,10 @@ func CheckID(id string) error {
 // Create returns the holder's place with this id. If there is none, it creates one at a random path.
 func (ps *Set) Create(ctx context.Context, holder *parties.Resolved, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
+	if vault.HasFolders(r.Invitation) { // only a wallet of 0.21.0 or earlier sends that
+		return vault.Place{}, false, grant.Errorf(vault.Invalid, `%s: upgrade your wallet, and redeem it with "dcann vault join CODE", `+
+			`or with "Redeem an invitation" in the browser`, vault.ErrHasFolders.Detail)
+	}
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}

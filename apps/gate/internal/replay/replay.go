@@ -101,7 +101,7 @@ func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entr
 	case rows.PrefixCustomer:
 		return r.erase(ctx, registry.ID(name), entries[0])
 	case rows.PrefixInvitation, rows.PrefixInvitationInfo:
-		return r.cancel(ctx, key, name)
+		return r.cancel(ctx, key, name, entries)
 	}
 
 	var p rows.Place
@@ -178,10 +178,13 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	return erase.Repeat(ctx, r.store, r.now, passport)
 }
 
-// cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
-func (r *Replayer) cancel(ctx context.Context, key, hash string) error {
-	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
-		if t.Get(key, new(rows.Raw)) {
+// cancel removes an invitation that was cancelled, whose customer was erased, or whose redemption the store has lost. key is that
+// of one of its rows.
+func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
+	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.Redeemed })
+	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
+		unredeemed := t.Get(rows.PrefixInvitation+hash, new(rows.Raw))
+		if unredeemed || cancelled && t.Get(key, new(rows.Raw)) {
 			accounts.DropInvitation(t, hash)
 			r.Others++
 		}

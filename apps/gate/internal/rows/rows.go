@@ -61,7 +61,7 @@ const (
 	PrefixFile           = "f/"  // + path + "/" + file name: File
 	PrefixGrant          = "g/"  // + name: Grant; + name + "/" + path: grant.Accesses
 	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the place's id
-	PrefixInvitation     = "i/"  // + hash of the code: when it expires
+	PrefixInvitation     = "i/"  // + hash of the code: when it expires, or a text if it has folders
 	PrefixGrantTexts     = "j/"  // + name: GrantTexts
 	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
 	PrefixHolderGrant    = "l/"  // + passport + "/" + name
@@ -91,6 +91,8 @@ const (
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
+	PrefixInvitedFolder  = "zt/" // + a folder at the upstream: the hash of the code of its last invitation
+	PrefixInvitedAccount = "zu/" // + alias of an account of a list: accounts.listedAccount
 
 	PrefixErasedRows  = "ze/rows/"  // + time + random: an erase.Waiting, for the search of the store
 	PrefixErasedFiles = "ze/files/" // the same, for the search of the file storage

@@ -61,6 +61,7 @@ export default async function dataScreen({ session, signal }) {
     expiringLinksRegion(session, strands, signal),
     unrevokedGrantsRegion(session, signal),
     folders,
+    list(row({ icon: 'vault', href: '#/invitation', title: t('invitation.title'), detail: t('invitation.hint') })),
     section(
       t('data.records'),
       list(

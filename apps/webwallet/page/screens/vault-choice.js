@@ -132,7 +132,17 @@ export function chosenVault(data) {
  * The invitation code, without the spaces and quotation marks that pasting may add.
  * @param {FormData} data of a form with vaultChoice
  */
-export const invitationIn = (data) => String(data.get('invitation') ?? '').replace(/[\s"'“”„]/g, '')
+export const codeIn = (data) => String(data.get('invitation') ?? '').replace(/[\s"'“”„]/g, '')
+
+/**
+ * The code for the chosen vault. It refuses one that carries folders, which may be for another vault.
+ * @param {FormData} data of a form with vaultChoice
+ */
+export function invitationIn(data) {
+  const code = codeIn(data)
+  if (code.includes('@')) throw new Problem('error.invitation.folders')
+  return code
+}
 
 /**
  * Where new data is to be stored.

@@ -7,10 +7,12 @@ import (
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 const socketFile = "admin.sock"
@@ -21,6 +23,9 @@ type Organisation struct {
 	Contact, Monitor string
 	Registries       RegistrySettings
 	Signer           grant.Signer // valid once the files are read; it has a key id if the setting names one
+
+	// KeyFile has the key that is in the file of sign-key now, for a server that reloads it.
+	KeyFile *pemfile.Watched[jws.PrivateKey]
 
 	id, signKey, admin string
 }
@@ -75,11 +80,14 @@ func (o *Organisation) key() (id, file string) {
 // loadOrganisation reads the key and the trusted registries. It returns an error or nil for each.
 func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
-	key, err := s.Session.Keyring().ReadKey(file)
+	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id}
+	watched, err := pemfile.Watch(file, func() (jws.PrivateKey, error) { return s.Session.Keyring().ReadKey(file) })
 	if err != nil {
 		err = errtag.Usagef("--sign-key: %w", err)
+	} else {
+		s.Org.KeyFile = watched
+		s.Org.Signer.Key = watched.Value()
 	}
-	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id, Key: key}
 	return []error{err, s.Org.Registries.load(s.Session)}
 }
 

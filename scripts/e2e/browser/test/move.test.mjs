@@ -12,7 +12,7 @@ import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { freePorts } from '../lib/testbed.mjs'
 import { msg, msgLike, rowButton } from '../lib/texts.mjs'
 import { openAsGrantee, waitForText } from './steps-grants.mjs'
-import { asOtherDevice, chooseVault, damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
+import { asOtherDevice, chooseVault, damage, grantOne, setUpWithTerminal, withOtherGate } from './steps-move.mjs'
 import { answerDialog, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
 /** The holder's token at a vault, as the page has used it last. */
@@ -46,19 +46,6 @@ async function slowUpload(phone, vault, name) {
     response.resume()
     return response.statusCode
   }
-}
-
-/** Runs a journey while Vault Two has a new directory and these changes to its command. */
-async function withOtherGate(t, name, change) {
-  const { vault2 } = testbed
-  const usualCommand = vault2.command
-  await vault2.stop()
-  vault2.command = change(usualCommand.with(usualCommand.indexOf('--data') + 1, join(testbed.dir, name)))
-  t.after(async () => {
-    await vault2.stop()
-    vault2.command = usualCommand
-  })
-  await vault2.start()
 }
 
 test('each of her devices finds, cancels and finishes a move of the other, and a damaged file is never given up', async () => {

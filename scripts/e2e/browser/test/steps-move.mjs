@@ -99,3 +99,16 @@ export async function asOtherDevice(phone) {
   await phone.open()
   await unlockWallet(phone)
 }
+
+/** Runs a journey while Vault Two has a new directory and these changes to its command. */
+export async function withOtherGate(t, name, change) {
+  const { vault2 } = testbed
+  const usualCommand = vault2.command
+  await vault2.stop()
+  vault2.command = change(usualCommand.with(usualCommand.indexOf('--data') + 1, join(testbed.dir, name)))
+  t.after(async () => {
+    await vault2.stop()
+    vault2.command = usualCommand
+  })
+  await vault2.start()
+}

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -20,10 +19,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/apps/connector"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orginit"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
@@ -31,23 +30,16 @@ import (
 	"github.com/dcann/dcann/node/accreditation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The files in the directory of dcann connector init.
-const (
-	settingsFile  = "connector.yaml"
-	rotationFile  = "rotation.pem"
-	signFile      = "sign.pem"
-	backupKeyFile = "backup-key.txt"
-)
+const settingsFile = "connector.yaml"
 
 type initOptions struct {
 	session  *program.Session
 	flags    *pflag.FlagSet
-	dir      string
+	dir      orginit.Dir
 	name     string
 	rotation string
 	first    firstSettings
@@ -74,11 +66,11 @@ If the company is already registered, pass --company and --sign-key instead of -
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
-	o := &initOptions{session: a, flags: f}
-	f.StringVar(&o.dir, "dir", "", "directory for the settings, the keys and the data")
+	o := &initOptions{session: a, flags: f, dir: orginit.Dir{Session: a}}
+	f.StringVar(&o.dir.Name, "dir", "", "directory for the settings, the keys and the data")
 	program.Edited.Declare(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")
-	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+rotationFile+")")
+	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationFile+")")
 	o.first.add(f)
 	a.Zone.Add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error { return program.ConfigError(o.run(c.Context())) }
@@ -86,10 +78,10 @@ If the company is already registered, pass --company and --sign-key instead of -
 	return c
 }
 
-func (o *initOptions) path(name string) string { return filepath.Join(o.dir, name) }
+func (o *initOptions) path(name string) string { return o.dir.Path(name) }
 
 func (o *initOptions) run(ctx context.Context) error {
-	o.rotation = cmp.Or(o.rotation, o.path(rotationFile))
+	o.rotation = cmp.Or(o.rotation, o.path(orginit.RotationFile))
 	text, err := os.ReadFile(o.path(settingsFile))
 	isNew := errors.Is(err, fs.ErrNotExist)
 	if err := o.session.RefusePassphrase(cli.SealAfterwards, o.rotation, o.first.SignKey); err != nil && isNew {
@@ -116,7 +108,8 @@ func (o *initOptions) run(ctx context.Context) error {
 
 	if id == "" {
 		// The outbox keeps the operation until this command has succeeded. So a repeated command gets the same identifier.
-		if id, err = o.register(ctx, settings.URL, uses); err != nil {
+		company := &registry.Record{Roles: []registry.Role{registry.RoleRecipient}, Uses: uses}
+		if id, err = o.dir.Register(ctx, company, o.name, settings.URL, o.rotation); err != nil {
 			return err
 		}
 		if !isNew {
@@ -153,7 +146,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		checked = id
 	} else { // only the country matters to the checks
 		var country registry.Country
-		country, err = o.country(ctx, "")
+		country, err = o.dir.Country(ctx, "")
 		checked = registry.ID("did:dcann:" + string(country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")
 	}
 	if err != nil {
@@ -168,15 +161,6 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		return "", none, errtag.Usage(err)
 	}
 	return id, r.settings, nil
-}
-
-// country returns the country of a company. Without one, it returns that of the registry.
-func (o *initOptions) country(ctx context.Context, company registry.ID) (registry.Country, error) {
-	if company != "" {
-		return company.Country(), nil
-	}
-	at, err := o.session.Network().Describe(ctx)
-	return at.Country, err
 }
 
 // usesOf returns one use for each purpose, with the classes of all its scopes. A login may ask for them together.
@@ -206,42 +190,6 @@ func uncovered(needed, have []registry.Purpose) []registry.Purpose {
 	})
 }
 
-func (o *initOptions) register(ctx context.Context, issuer string, uses []registry.Purpose) (registry.ID, error) {
-	u, err := url.Parse(issuer)
-	if err != nil {
-		return "", err
-	}
-
-	r := &registry.Record{Kind: registry.Organisation, Name: names.Normal(o.name), Roles: []registry.Role{registry.RoleRecipient},
-		Domain: u.Hostname(), Uses: uses}
-	if u.Scheme == "http" {
-		r.Domain = u.Host
-	}
-	if err := names.Check(r.Name); err != nil {
-		return "", errtag.Usagef("--name %q: %v", o.name, err)
-	}
-	if err := signing.AddKeys(o.session, r, registry.UseSign, []string{o.path(signFile)}); err != nil {
-		return "", err
-	}
-
-	prompt := signing.NewPrompt(o.session)
-	result, err := signing.Create(ctx, &prompt, r, []string{o.rotation}, "", "", nil)
-	return result.ID, err
-}
-
-func (o *initOptions) record(ctx context.Context, id registry.ID) (wire.Record, error) {
-	c, err := o.session.Network().ClientThatReads(wire.Linearizable)
-	if err != nil {
-		return wire.Record{}, err
-	}
-	defer c.Close()
-	r, err := c.Record(ctx, id)
-	if err == nil && (r.Organisation == nil || !slices.Contains(render.Shown(r).Roles, string(registry.RoleRecipient))) {
-		err = errtag.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
-	}
-	return r, err
-}
-
 // listed is the part of a company's record that a connector depends on.
 type listed struct {
 	Domain string             `json:"domain"`
@@ -250,7 +198,7 @@ type listed struct {
 
 // complete adds the uses that the company's record lacks, and returns the record.
 func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []registry.Purpose) (wire.Record, error) {
-	r, err := o.record(ctx, id)
+	r, err := o.dir.Record(ctx, id, registry.RoleRecipient)
 	var has listed
 	if err == nil {
 		err = wire.Decode(r.Record, &has)
@@ -276,7 +224,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	if _, _, err := change.Submit(ctx, add); err != nil {
 		return r, err
 	}
-	return o.record(ctx, id)
+	return o.dir.Record(ctx, id, registry.RoleRecipient)
 }
 
 // report says what is still to do.
@@ -323,11 +271,6 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 			}
 		}
 		fmt.Fprintf(w, "4. Give your application the issuer %s, and its id and secrets from %s.\n", s.URL, file)
-		if _, err := os.Stat(o.path(rotationFile)); err == nil {
-			fmt.Fprintf(w, "5. Move %s to a safe place. It owns the company's record, and no server needs it.\n", o.path(rotationFile))
-		}
-		if _, err := os.Stat(o.path(backupKeyFile)); err == nil {
-			fmt.Fprintf(w, "\nKeep %s off the server, in two safe places. No backup can be restored without it.\n", o.path(backupKeyFile))
-		}
+		o.dir.PrintKeyAdvice(w)
 	})
 }

@@ -1,34 +1,24 @@
 package connectorcmd
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	_ "embed"
 	"errors"
-	"io/fs"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/template"
 
-	"filippo.io/age"
 	"github.com/spf13/pflag"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/dcann/dcann/apps/connector/login"
 	"github.com/dcann/dcann/apps/connector/webhooks"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/orginit"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/wallet"
 )
 
 //go:embed settings.tmpl
@@ -92,39 +82,30 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 
 	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"),
 		"app.webhook-secret": []byte(webhooks.NewSecret() + "\n")}
-	if s.Trust, err = o.trust(files); err != nil {
+	if s.Trust, err = o.dir.Trust(files); err != nil {
 		return nil, err
 	}
 	if s.Company != "" {
 		err = o.adopt(ctx)
 	} else {
-		s.SignKey = signFile
+		s.SignKey = orginit.SignFile
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	if err := durable.MakeDir(o.dir, 0o700); err != nil {
-		return nil, errtag.Usagef("--dir: %w", err)
-	}
-	for name, content := range files {
-		if err := durable.Create(o.path(name), content, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
-			return nil, err
-		}
-	}
-	if s.Company == "" {
-		if err := errors.Join(makeKey(o.rotation), makeKey(o.path(signFile))); err != nil {
-			return nil, err
-		}
-	}
-	if s.BackupRecipient, err = o.makeBackupKey(ctx); err != nil {
+	if err := o.dir.Create(files); err != nil {
 		return nil, err
 	}
-
-	var text bytes.Buffer
-	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(settingsTemplate))
-	err = tmpl.Execute(&text, s)
-	return text.Bytes(), err
+	if s.Company == "" {
+		if err := errors.Join(orginit.MakeKey(o.rotation), orginit.MakeKey(o.path(orginit.SignFile))); err != nil {
+			return nil, err
+		}
+	}
+	if s.BackupRecipient, err = o.dir.MakeBackupKey(ctx, registry.ID(s.Company)); err != nil {
+		return nil, err
+	}
+	return orginit.Render(settingsTemplate, s)
 }
 
 // BehindProxy reports whether browsers reach the connector by way of a proxy, as they do in production.
@@ -180,7 +161,7 @@ func (o *initOptions) adopt(ctx context.Context) error {
 		return err
 	}
 
-	r, err := o.record(ctx, id)
+	r, err := o.dir.Record(ctx, id, registry.RoleRecipient)
 	if err != nil {
 		return err
 	}
@@ -188,92 +169,4 @@ func (o *initOptions) adopt(ctx context.Context) error {
 	s.Epoch = r.Organisation.Epoch
 	s.SignKey, err = filepath.Abs(s.SignKey)
 	return err
-}
-
-// trust returns the settings with which the connector believes what this command does. It adds the files that they name.
-func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err error) {
-	a := o.session
-	settings := map[string]any{}
-	if a.CA != "" {
-		if settings["ca"], err = filepath.Abs(a.CA); err != nil {
-			return nil, err
-		}
-	}
-
-	zone, err := a.Zone.Config(a)
-	if errors.Is(err, program.ErrNoZone) {
-		settings["trust"] = "trust.txt"
-		settings["registry"] = a.Registry
-		files["trust.txt"], _, err = cli.TrustText(a)
-		return settings, err
-	}
-
-	for i, source := range zone.Sources {
-		if err == nil && !strings.Contains(source, "://") {
-			zone.Sources[i], err = filepath.Abs(source)
-		}
-	}
-	settings["zone"] = zone.Sources
-	settings["zone-root"] = "root.json"
-	files["root.json"] = zone.Root
-	return settings, err
-}
-
-// makeKey writes a new key, unless the file exists.
-func makeKey(path string) error {
-	if _, err := os.Lstat(path); err == nil {
-		return nil
-	}
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return err
-	}
-	return wallet.CreateKey(path, key)
-}
-
-// makeBackupKey returns the recipient of the connector's backups, if its country needs one. It keeps the key of an earlier try.
-func (o *initOptions) makeBackupKey(ctx context.Context) (recipient string, _ error) {
-	country, err := o.country(ctx, registry.ID(o.first.Company))
-	if err != nil || !backups.NeedsEncryption(country) {
-		return "", err
-	}
-
-	path := o.path(backupKeyFile)
-	text, recipient, err := backups.NewKey()
-	if err == nil {
-		err = durable.Create(path, text, 0o600)
-	}
-	if !errors.Is(err, fs.ErrExist) {
-		return recipient, err
-	}
-
-	text, err = os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	identities, err := age.ParseIdentities(bytes.NewReader(text))
-	if err == nil {
-		switch key := identities[0].(type) {
-		case *age.X25519Identity:
-			return key.Recipient().String(), nil
-		case *age.HybridIdentity:
-			return key.Recipient().String(), nil
-		}
-	}
-	return "", errtag.Usagef("%s is not a plain key of age-keygen: move it away", path)
-}
-
-// inline returns a value as one line of YAML.
-func inline(v any) (string, error) {
-	var n yaml.Node
-	if err := n.Encode(v); err != nil {
-		return "", err
-	}
-	if n.Kind != yaml.ScalarNode {
-		n.Style = yaml.FlowStyle
-	} else if strings.Contains(n.Value, "\n") {
-		n.Style = yaml.DoubleQuotedStyle
-	}
-	text, err := yaml.Marshal(&n)
-	return strings.TrimSpace(string(text)), err
 }

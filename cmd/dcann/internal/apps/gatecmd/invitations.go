@@ -51,30 +51,74 @@ func describeQuota(t gate.Profile) string {
 	return strings.Join(parts, ", ")
 }
 
+type inviteOptions struct {
+	valid       time.Duration
+	profile     func() admin.ProfileChanges
+	folders     []string
+	strand      string
+	class       []string
+	column, out string
+}
+
 func newInviteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "invite",
-		Short: "create an invitation code for one new customer",
+		Use:   "invite [LIST --out FILE]",
+		Short: "create an invitation code for one customer, or for each account in a list",
 		Long: `Prints an invitation code for one passport. A gate with --invitations requires a code before it
-gives a passport its first place. The customer who redeems the code gets its label, plan and quota.
-The gate stores only the code's hash.`,
-		Example:     `  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
-		Args:        cli.Exactly(),
+gives a passport its first place. The customer who redeems the code gets its label, plan and quota,
+and its folders at the upstream. Whoever has the code can take those folders, so send it as you
+would a password. The gate stores only the code's hash.
+
+LIST is a CSV file, or - for standard input, with a header. Its column "account" becomes the label.
+The optional columns "folder", "class", "strand", "plan" and "quota" override the flags of those
+names. For an account with several folders, put its rows next to each other.
+
+The command appends each account's first row to --out, with its code. That file is the only copy of
+the codes. Rows that cannot be invited are reported, and do not stop the others. You can rerun the
+command at any time: it skips accounts with an open or redeemed invitation, and replaces no code.`,
+		Example: `  dcann gate invite --config gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
+  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
+		Args:        cli.AtMost("LIST"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
-	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code is valid")
-	profile := addProfileFlags(c)
+	f := c.Flags()
+	opts := &inviteOptions{profile: addProfileFlags(c)}
+	f.DurationVar(&opts.valid, "valid", 14*24*time.Hour, "how long the code is valid")
+	f.StringArrayVar(&opts.folders, "folder", nil, "the customer's existing folder at the upstream; can be repeated")
+	f.StringSliceVar(&opts.class, "class", nil, "the kind of data in a folder, such as PersonalDocuments: see dcann vocabulary")
+	f.StringVar(&opts.strand, "strand", "", "the name of a folder in the customer's wallet (default files)")
+	f.StringVar(&opts.column, "column", "account", "`name` of the list's column that identifies an account")
+	f.StringVar(&opts.out, "out", "", "CSV `file` to which a list's codes are appended")
+	program.Resumed.Declare(f, "out")
 
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		var i admin.Invitation
-		in := admin.Call{ValidSeconds: int64(*valid / time.Second), Profile: profile()}
-		if err := o.call(ctx, admin.PathInvite, in, &i); err != nil {
-			return err
+	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
+		if len(args) == 0 {
+			return inviteOne(ctx, o, opts)
 		}
-		return a.Show(i, func(w io.Writer) {
-			a.Say("the invitation is valid for one passport, until %s; its id is %s", i.Until.Format(time.RFC3339), i.ID)
-			fmt.Fprintln(w, i.Code)
-		})
+		return inviteList(ctx, o, opts, args[0])
+	})
+}
+
+func inviteOne(ctx context.Context, o *operator, opts *inviteOptions) error {
+	if err := o.RefuseTyped("without a list", "out", "column"); err != nil {
+		return err
+	}
+	if err := o.RefuseTyped("without --folder", "class", "strand"); err != nil && len(opts.folders) == 0 {
+		return err
+	}
+
+	in := admin.Call{ValidSeconds: int64(opts.valid / time.Second), Profile: opts.profile()}
+	for _, folder := range opts.folders {
+		in.Folders = append(in.Folders, gate.InvitedFolder{Path: folder, Strand: opts.strand, Class: opts.class})
+	}
+
+	var i admin.Invitation
+	if err := o.call(ctx, admin.PathInvite, in, &i); err != nil {
+		return err
+	}
+	return o.Show(i, func(w io.Writer) {
+		o.Say("the invitation is valid for one passport, until %s; its id is %s", i.Until.Format(time.RFC3339), i.ID)
+		fmt.Fprintln(w, i.Code)
 	})
 }
 

@@ -1,6 +1,7 @@
 package gatecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -60,6 +61,12 @@ func (s *storeSettings) check() error {
 		return errtag.Usagef("--upstream-auth-file needs --upstream")
 	}
 	return nil
+}
+
+// CheckUpstream validates the settings upstream and upstream-auth-file, as a gate with this data directory would.
+func CheckUpstream(url, authFile, data string) error {
+	s := storeSettings{upstream: url, upstreamAuth: authFile}
+	return cmp.Or(s.check(), s.loadUpstream(data))
 }
 
 // stores are the open stores of a gate. Either blobs or upstream is nil.

@@ -3,6 +3,7 @@ package holdercmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -25,8 +26,8 @@ func NewVaultCommand(s *program.Session) *cobra.Command {
 	return cli.Group("vault", "store and manage your files at a provider",
 		`A vault stores each of your strands as a folder of files. Files are addressed as STRAND/NAME, such
 as purchases/2026/march.json. The provider can read your files. Start with dcann wallet init.`,
-		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
-		newVaultUndeleteCommand(s), newVaultExportCommand(s))
+		newVaultAddCommand(s), newVaultJoinCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s),
+		newVaultRmCommand(s), newVaultUndeleteCommand(s), newVaultExportCommand(s))
 }
 
 const invitationHelp = "invitation code, if the provider requires one"
@@ -74,6 +75,44 @@ func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport)
 	}
 	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
 		added.ID)
+}
+
+func newVaultJoinCommand(s *program.Session) *cobra.Command {
+	return new(argsOptions).bind(s, &cobra.Command{
+		Use:   "join CODE",
+		Short: "redeem an invitation that carries your existing folders",
+		Long: `Redeems a code from a provider that already stores your files. Each of its folders becomes a private
+strand of your passport, and the command lists what is in them. No company gets access. The code
+names its provider, and works for only one passport. If the command is interrupted, rerun it.`,
+		Example:     "  dcann vault join k3v…@did:dcann:fr:b…",
+		Args:        cli.Exactly("CODE"),
+		Annotations: map[string]string{cli.Effect: cli.Commits},
+	}, runVaultJoin)
+}
+
+func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
+	joined, err := p.Vaults.Join(ctx, opts.args[0])
+	if err != nil {
+		return err
+	}
+
+	var items []vault.Item
+	for _, strand := range joined {
+		opts.session.Say("%s keeps your strand %s, with the class %s", strand.Vault, strand.ID, classNames(strand))
+		s, path, err := p.Vaults.Place(ctx, strand.ID)
+		if err != nil {
+			return err
+		}
+		found, err := s.List(ctx, path, "")
+		if err != nil {
+			return fmt.Errorf("the invitation is redeemed, but the files of %s cannot be listed: %w", strand.ID, err)
+		}
+		for _, item := range found {
+			item.Name = strand.ID + "/" + item.Name
+			items = append(items, item)
+		}
+	}
+	return showItems(opts.session, items)
 }
 
 // inVault splits STRAND/NAME.
@@ -138,7 +177,11 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 
 	moves, _ := p.Moves.Announced(ctx, strand)
 	warnOfMoves(opts.session, moves)
-	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
+	return showItems(opts.session, items)
+}
+
+func showItems(session *program.Session, items []vault.Item) error {
+	return render.ShowTable(session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
 		if strings.HasSuffix(f.Name, "/") {
 			return []string{"", "", f.Name}
 		}
@@ -151,9 +194,12 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 
 func showStrands(session *program.Session, list []holder.Strand) error {
 	return render.ShowTable(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
-		return []string{s.ID, s.Vault, string(s.Visibility),
-			strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
+		return []string{s.ID, s.Vault, string(s.Visibility), classNames(s)}
 	})
+}
+
+func classNames(s holder.Strand) string {
+	return strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")
 }
 
 func showDeleted(s *program.Session, list []holder.Deleted) error {

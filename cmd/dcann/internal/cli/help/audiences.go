@@ -54,33 +54,31 @@ var audiences = []audience{{
 To start a production federation, see dcann country --help. To join one, see dcann zone --help.`,
 }, {
 	name: "providers", singular: "provider", title: "vault providers",
-	commands: "org key gate strand",
+	commands: "gate org key strand",
 	steps: `A provider runs a vault for its customers. The vault's server is the gate.
 
 ` + nameRegistry + `
-1. Generate two keys. The first controls your record, and the gate signs with the second.
-  dcann key new --out vault.pem
-  dcann key new --out sign.pem
-
-2. Register your legal name, your domain and the gate's public URL.
-  vault=$(dcann org create --rotation vault.pem --sign-key sign.pem --name "Vault One" --role provider \
-      --domain vault.example --endpoint https://vault.example/)
-
-3. Get the trust file for verifying the registry's responses, and start the gate. It serves your endpoint
-   and the file that proves you control the domain. To run it behind a proxy, see dcann gate --help.
+1. Get the trust file for verifying the registry's responses. Compare its key with the key that the operator has published.
   dcann trust > trust.txt
-  dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt --invitations \
-      --http :443 --tls-cert cert.pem --tls-key key.pem &
+
+2. Write your keys and the gate's settings, and register your legal name and the gate's public URL.
+   Leave out --upstream unless a WebDAV server or another service already stores your customers' files.
+  dcann gate init --dir vault --trust trust.txt --name "Vault One" --url https://vault.example/ \
+      --upstream https://storage.example/
+
+3. Start the gate, and route the URL to it. It also serves the file that proves you control the domain.
+  dcann gate --config vault/gate.yaml &
 
 4. Ask the registry operator to accredit you, and wait until your status is active.
-  dcann org show "$vault"
+  dcann gate init --dir vault
 
-5. Invite a customer, who passes the code to dcann vault add.
-  dcann gate invite --data ./vault
+5. Invite your customers. accounts.csv has the columns account and folder. Each customer passes their code
+   to dcann vault join, or to the browser wallet. Without an upstream, leave out that column and --class.
+  dcann gate invite --config vault/gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
 
 6. List your customers and take a backup.
-  dcann gate customer list --data ./vault
-  dcann gate backup --data ./vault --to vault.backup`,
+  dcann gate customer list --config vault/gate.yaml
+  dcann gate backup --config vault/gate.yaml --to vault.backup`,
 }, {
 	name: "companies", singular: "company", title: "companies",
 	commands: "resolve resolver watch trust connector request fetch",
@@ -139,6 +137,7 @@ To publish a request to all holders, see dcann offer --help.`,
 
 2. Choose a provider, and store a file in its vault. $provider is an identifier from the list.
    If the provider has given you an invitation, add --invitation CODE to dcann vault add.
+   If it already stores your files, run dcann vault join CODE instead.
   dcann org list --role provider --status active
   dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider"
   dcann vault put purchases 2026.json

@@ -16,9 +16,9 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
   dcann trust --retry 30s > trust.txt
 
 2. A provider and a company register.
-  for key in vault vault-sign shop shop-sign; do dcann key new --out $key.pem; done
-  vault=$(dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" --role provider \
-      --domain localhost:7430 --endpoint http://localhost:7430/)
+  dcann gate init --dir vault --trust trust.txt --name "Vault One" --url http://localhost:7430/
+  vault=$(sed -n 's/^provider: //p' vault/gate.yaml)
+  for key in shop shop-sign; do dcann key new --out $key.pem; done
   shop=$(dcann org create --rotation shop.pem --sign-key shop-sign.pem --name "Corner Shop" --role company \
       --domain localhost:7450 --use ServicePersonalisation:PurchasesAndSpendingHabit)
 
@@ -29,11 +29,12 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
 4. A holder creates a passport. The command waits until the registry has published it, along with both accreditations.
   dcann wallet init --sheet sheet.txt
 
-5. The provider starts its gate with the trust file. The holder stores a file there.
+5. The provider starts its gate and invites the holder, who stores a file there.
   export DCANN_TRUST=$PWD/trust.txt
-  dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
+  dcann gate --config vault/gate.yaml &
   dcann health --retry 60s http://localhost:7430
-  dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault"
+  code=$(dcann gate invite --config vault/gate.yaml)
+  dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault" --invitation "$code"
   echo '{"shoes":38}' > 2026.json
   dcann vault put purchases 2026.json
 

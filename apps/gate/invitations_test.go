@@ -1,0 +1,345 @@
+package gate_test
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// foldersWithFile returns a directory in which each of these folders has old.txt, with the folder's name as its content.
+func foldersWithFile(t testing.TB, folders ...string) string {
+	root := t.TempDir()
+	for _, folder := range folders {
+		dir := filepath.Join(root, folder)
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "old.txt"), []byte(folder), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+func newFolderScene(t *testing.T, folders ...string) *journalScene {
+	return newJournalScene(t, upstreamOf(t, webDAV(foldersWithFile(t, folders...))))
+}
+
+func requestFor(account string, folders ...string) gate.InvitationRequest {
+	r := gate.InvitationRequest{Profile: gate.Profile{Label: account}}
+	for _, folder := range folders {
+		r.Folders = append(r.Folders, gate.InvitedFolder{Path: folder, Class: []string{"PersonalDocuments"}})
+	}
+	return r
+}
+
+// inviteList sends requests as a new run of a list.
+func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.Invited {
+	batch := gate.InvitationBatch{Requests: requests, Valid: day, Run: rows.RandomName()}
+	return must(s.vault.Gate.Customers().InviteAll(s.Context(), batch))
+}
+
+func (s *scene) inviteTo(account string, folders ...string) gate.Invited {
+	s.Helper()
+	invited := s.inviteList(requestFor(account, folders...))[0]
+	s.noError(invited.Refusal)
+	return invited
+}
+
+func (s *scene) redeem(p gatetest.Passport, code string, taken ...string) ([]vault.InvitedPlace, error) {
+	return p.At(s.vault).Redeem(s.Context(), vault.Redemption{Invitation: code, Taken: taken})
+}
+
+func TestInvitationListIsCheckedRowByRow(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1/x", "a/10", "a/2/x", "a/3", "b/1")
+		must(s.vault.Gate.AddPlace(t.Context(), s.alice.ID, "mail", "b/1"))
+		noClass := requestFor("no class", "a/3")
+		noClass.Folders[0].Class = nil
+		wrongClass := requestFor("wrong class", "a/3")
+		wrongClass.Folders[0].Class = []string{"Nonsense"}
+
+		list := []struct {
+			request gate.InvitationRequest
+			refusal string
+		}{
+			{requestFor("1", "a/1"), ""},
+			{requestFor("10", "/a/10/"), ""},
+			{requestFor("no folder"), ""},
+			{requestFor("1", "a/1"), "repeated from an earlier row"},
+			{requestFor("repeated", "a/1"), "a/1 is already in the invitation"},
+			{requestFor("inside", "a/1/x"), "overlaps with a/1,"},
+			{requestFor("around", "a"), "overlaps with a/1,"},
+			{requestFor("nested in itself", "a/2/x", "a/2"), "repeats or overlaps with a/2/x"},
+			{requestFor("assigned", "b"), "overlaps with another strand's folder"},
+			{requestFor("mistyped", "a/3", "a/4"), "has no folder a/4"},
+			{requestFor("outside", "../a"), "expected 1 to 4 folder names"},
+			{requestFor("two\nlines", "a/3"), "expected one line"},
+			{noClass, "needs a class"},
+			{wrongClass, "there is no such"},
+			{requestFor("3", "a/3", "a/2"), ""}, // no refused row has reserved anything
+		}
+		var requests []gate.InvitationRequest
+		for _, row := range list {
+			requests = append(requests, row.request)
+		}
+
+		for run := range 2 {
+			for i, result := range s.inviteList(requests...) {
+				if want := list[i].refusal; want != "" {
+					s.equal("a refused row has no code", result.Code == "" && result.Refusal != nil, true)
+					s.contains(result.Refusal.Error(), want)
+					continue
+				}
+				s.noError(result.Refusal)
+				s.equal("only the first run gives a code", result.Code != "", run == 0)
+			}
+			s.equal("invitations", len(s.invitations()), 4)
+		}
+		s.contains(s.inviteList(requestFor("1", "a/1/x"))[0].Refusal.Error(), "with other folders")
+	})
+}
+
+func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1")
+		cancelled := s.inviteTo("anna", "a/1")
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddPlace(t.Context(), s.alice.ID, "mail", "a")))
+		s.noError(s.vault.Gate.Customers().Cancel(t.Context(), cancelled.ID))
+
+		expired := s.inviteTo("anna", "a/1")
+		s.Pass(day)
+		s.Refresh()
+		valid := s.inviteTo("anna", "a/1")
+		s.noError(s.vault.Gate.Customers().Cancel(t.Context(), expired.ID))
+		s.wantReason(vault.Conflict, s.inviteList(requestFor("bob", "a/1"))[0].Refusal)
+
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.alice, cancelled.Code)))
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.alice, expired.Code)))
+		s.noError(errOf(s.redeem(s.alice, valid.Code)))
+		s.equal("the code of a rerun", s.inviteTo("anna", "a/1").Code, "")
+	})
+}
+
+func TestRecoveryOfBatchIssuesNothing(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1", "a/2")
+		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
+		issued.Secret, lost.Secret = rows.RandomName(), rows.RandomName()
+		code := s.inviteList(issued)[0].Code
+
+		batch := gate.InvitationBatch{Requests: []gate.InvitationRequest{issued, lost}, Valid: day, Recover: true}
+		results := must(s.vault.Gate.Customers().InviteAll(t.Context(), batch))
+		s.equal("the issued code", results[0].Code, code)
+		s.equal("the other code", results[1].Code, "")
+		s.equal("invitations", len(s.invitations()), 1)
+
+		lost.Secret = issued.Secret
+		s.wantReason(vault.Conflict, s.inviteList(lost)[0].Refusal)
+	})
+}
+
+func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		folders := []string{"a/1", "anna@example.org"}
+		s := newFolderScene(t, folders...)
+		customers := s.vault.Gate.Customers()
+		s.noError(customers.Change(t.Context(), s.alice.ID, func(p *gate.Profile) { p.Plan = "plus" }))
+		code := s.inviteTo("Anna Berg", folders...).Code
+
+		// Alice is a customer already, and her passport uses the id "files".
+		places := must(s.redeem(s.alice, code, "files"))
+		s.equal("ids", places[0].ID+" "+places[1].ID, "files-2 files-3")
+		s.equal("profile", s.customer().Profile, gate.Profile{Label: "Anna Berg", Plan: "plus"})
+		for i, p := range places {
+			s.path = s.alice.AddStrand(s.vault, p.ID, registry.Granted, p.Class...).Strand.Path
+			s.equal("the old file", must(s.get(s.holder(), "old.txt")), folders[i])
+		}
+		s.notContains(s.path, "anna")
+
+		// Only she can repeat it, and that does not undo what the provider has done since.
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.Passport(), code)))
+		s.noError(s.vault.Gate.UnassignPlace(t.Context(), "a/1"))
+		again := must(s.redeem(s.alice, code, "files", "files-3"))
+		s.equal("the remaining place", len(again) == 1 && again[0].ID == "files-3", true)
+
+		must(customers.Erase(t.Context(), s.alice.ID))
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		for _, trace := range []string{"anna@", "Anna Berg", rows.Alias("account", "Anna Berg")} {
+			s.equal("rows with "+trace, rowsWith(s.rows, trace), "")
+		}
+	})
+}
+
+// A wallet of 0.21.0 sends each code with its request for a place. This gate requires no invitations.
+func TestCodeWithFoldersIsNeverIgnored(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1")
+		code := s.inviteTo("anna", "a/1").Code
+		bob := s.Passport()
+		for _, session := range []*vault.Session{s.holder(), bob.At(s.vault)} {
+			for _, id := range []string{"purchases", "new"} {
+				answer, text := s.send(session, http.MethodPut, vault.PathPlaces+id, `{"invitation":"`+code+`"}`,
+					"Content-Type", "application/json")
+				s.equal("status", answer.StatusCode, http.StatusBadRequest)
+				s.contains(text, "dcann vault join")
+			}
+		}
+
+		// A gate of 0.21.0 reads this row as a time, and fails the request if it cannot.
+		s.contains(errOf(rows.Page[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
+
+		// Today's wallets keep the code from another vault.
+		other := s.Vault(nil)
+		session := bob.At(other)
+		other.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
+		s.wantReason(vault.Invalid, errOf(session.Place(t.Context(), "new", code)))
+		s.noError(errOf(s.redeem(bob, code)))
+	})
+}
+
+func TestRedemptionOverQuotaUsesNothing(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1", "a/2")
+		s.restart(func(c *gate.Config) { c.Limits.Places = 2 })
+		code := s.inviteTo("anna", "a/1", "a/2").Code
+		s.wantReason(vault.Quota, errOf(s.redeem(s.alice, code)))
+		s.equal("places", len(must(s.redeem(s.Passport(), code))), 2)
+	})
+}
+
+func TestCodeWorksOnceAtTwoGates(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1")
+		first := s.vault.Gate
+		s.roundRobin([2]*gate.Gate{first, s.start("b")})
+		checkCodeWorksOnce(s.scene, "a/1")
+	})
+}
+
+// checkCodeWorksOnce invites several accounts to one folder at once, and lets several passports redeem the code at once.
+func checkCodeWorksOnce(s *scene, folder string) {
+	var all sync.WaitGroup
+	codes := make(chan string, 8)
+	var sessions []*vault.Session
+	for range cap(codes) {
+		sessions = append(sessions, s.signedIn(s.Passport().At(s.vault)))
+	}
+	for range cap(codes) {
+		all.Go(func() {
+			if invited := s.inviteList(requestFor(rows.RandomName(), folder))[0]; invited.Refusal == nil {
+				codes <- invited.Code
+			}
+		})
+	}
+	all.Wait()
+	s.equal("invitations", len(codes), 1)
+
+	request := vault.Redemption{Invitation: <-codes}
+	var redeemed atomic.Int32
+	for _, session := range sessions {
+		all.Go(func() {
+			if _, err := session.Redeem(s.Context(), request); err == nil {
+				redeemed.Add(1)
+			} else if !errors.Is(err, vault.InvitationNeeded) {
+				s.Errorf("got the error %v, want %q", err, vault.InvitationNeeded)
+			}
+		})
+	}
+	all.Wait()
+	s.equal("redemptions", redeemed.Load(), int32(1))
+}
+
+func TestUsedCodeStaysUsedAfterLoss(t *testing.T) {
+	for _, loss := range []string{"rollback", "restore", "restore without journal"} {
+		t.Run(loss, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) { testUsedCodeAfter(t, loss) })
+		})
+	}
+}
+
+func testUsedCodeAfter(t *testing.T, loss string) {
+	ctx := t.Context()
+	s := newFolderScene(t, "a/0", "a/1", "a/2")
+	s.restart(func(c *gate.Config) { c.Invitations = true })
+	early, used, open := s.inviteTo("0", "a/0"), s.inviteTo("1", "a/1"), s.inviteTo("2", "a/2")
+	plain := s.inviteFor(day)
+	must(s.redeem(s.alice, early.Code))
+
+	var backup bytes.Buffer
+	s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+	rollBack := s.snapshot()
+	must(s.redeem(s.Passport(), used.Code))
+	must(s.Passport().At(s.vault).Place(ctx, "a", plain))
+
+	if loss == "rollback" {
+		rollBack(withReconnect)
+		s.checkForRollback()
+	} else {
+		s.noError(s.vault.Gate.Close())
+		var journals []string
+		if loss == "restore" {
+			journals = append(journals, string(must(os.ReadFile(s.vault.Config.Revocations))))
+		} else {
+			s.vault.Config.Revocations = filepath.Join(t.TempDir(), "new")
+		}
+		s.vault.Config.Rows = nil
+		s.Stores(&s.vault.Config)
+		must((&backupScene{scene: s.scene}).restore(backup.Bytes(), journals...))
+		s.Pass(3 * time.Second)
+	}
+	s.Refresh()
+
+	thief := s.Passport()
+	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
+	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().RedeemedBy(ctx, early.ID)), s.alice.ID)
+
+	if loss == "restore without journal" { // any code may have been used, so a rerun replaces them
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))
+		open = s.inviteTo("2", "a/2")
+	} else {
+		s.wantReason(vault.InvitationNeeded, errOf(thief.At(s.vault).Place(ctx, "a", plain)))
+
+		// The folder stays reserved for its passport, until the provider releases it for a new code.
+		s.wantReason(vault.Conflict, s.inviteList(requestFor("1", "a/1"))[0].Refusal)
+		s.noError(s.vault.Gate.UnassignPlace(ctx, "a/1"))
+		s.noError(errOf(s.redeem(s.Passport(), s.inviteTo("1", "a/1").Code)))
+	}
+	s.noError(errOf(s.redeem(s.Passport(), open.Code)))
+}
+
+func TestCodeWithFoldersWaitsForEachJournal(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFolderScene(t, "a/1", "a/2")
+		used, open := s.inviteTo("1", "a/1"), s.inviteTo("2", "a/2")
+		first := s.vault.Gate
+		second := s.start("b")
+		s.checkForRollback()
+		rollBack := s.snapshot()
+
+		// The second gate has the redemption in its journal, and is down after the rollback.
+		must(s.redeem(s.Passport(), used.Code))
+		s.noError(second.Close())
+		s.routeTo(first)
+		s.noError(s.put("b.txt", "lost"))
+		rollBack(withReconnect)
+		s.checkForRollback()
+		s.Refresh()
+		thief := s.Passport()
+		s.wantReason(vault.Unavailable, errOf(s.redeem(thief, used.Code)))
+
+		s.start("b")
+		s.checkForRollback()
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
+		s.noError(errOf(s.redeem(s.Passport(), open.Code)))
+	})
+}

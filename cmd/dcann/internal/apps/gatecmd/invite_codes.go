@@ -1,0 +1,163 @@
+package gatecmd
+
+import (
+	"bytes"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/admin"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/table"
+)
+
+// codeFile is the output of dcann gate invite with a list. It is the only copy of the codes, so it only ever grows.
+//
+// The command chooses the codes' secrets, and saves each batch in a second file before the gate sees it. After a kill between
+// the gate's commit and the append, the next run asks the gate which of those it has issued.
+type codeFile struct {
+	file    *os.File
+	list    *table.Table
+	pending pendingBatch
+}
+
+type pendingBatch struct {
+	Accounts []account
+	Offset   int64 // the size of the output before this batch
+}
+
+var codeColumns = []string{"invitation", "valid_until"}
+
+// openCodeFile opens a new file, or the output of an earlier list with the same columns.
+func openCodeFile(path string, list *table.Table) (*codeFile, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return nil, errtag.Usagef("--out: %w", err)
+	}
+
+	f := &codeFile{file: file, list: list}
+	if err := f.prepare(); err != nil {
+		f.close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// prepare locks the file, checks or writes its header, and reads the batch of an interrupted run.
+func (f *codeFile) prepare() error {
+	path := f.file.Name()
+	if err := syscall.Flock(int(f.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return errtag.Usagef("%s cannot be locked, perhaps because another dcann gate invite is writing it: %w", path, err)
+	}
+	if info, err := f.file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return errtag.Usagef("--out %s is not a regular file", path)
+	}
+
+	header := bytes.NewBufferString(table.BOM)
+	w := f.writer(header)
+	if err := errors.Join(w.WriteHeader(), w.Flush()); err != nil {
+		return err
+	}
+	start, err := f.read(0, header.Len())
+	if err != nil {
+		return err
+	}
+	if !bytes.HasPrefix(header.Bytes(), start) {
+		return errtag.Usagef("%s exists, and is not the unedited output for a list with these columns: name another file. "+
+			"The codes of earlier runs stay valid", path)
+	}
+
+	if err := f.file.Chmod(0o600); err != nil {
+		return err
+	}
+	if err := f.append(header.Bytes()[len(start):]); err != nil {
+		return err
+	}
+
+	saved, err := os.ReadFile(f.pendingPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && json.Unmarshal(saved, &f.pending, json.RejectUnknownMembers(true)) != nil {
+		return errtag.Usagef("%s exists, and is not from an interrupted dcann gate invite: move it away", f.pendingPath())
+	}
+	return err
+}
+
+func (f *codeFile) pendingPath() string { return f.file.Name() + ".pending" }
+
+func (f *codeFile) writer(to io.Writer) *table.Writer {
+	return table.NewWriter(to, f.list.Separator(), f.list.Header.Cells, codeColumns)
+}
+
+// begin saves the accounts that are about to go to the gate.
+func (f *codeFile) begin(accounts []account) error {
+	size, err := f.file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	f.pending = pendingBatch{Accounts: accounts, Offset: size}
+	saved, err := json.Marshal(f.pending)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(f.pendingPath(), saved, 0o600)
+}
+
+// finish appends the pending accounts that have got a code. It skips what an interrupted run has already written of them.
+func (f *codeFile) finish(results []admin.Invitation) error {
+	var rows bytes.Buffer
+	last, err := f.read(max(f.pending.Offset-1, 0), 1)
+	if err != nil {
+		return err
+	}
+	if string(last) != "\n" { // an editor has dropped it
+		rows.WriteString("\n")
+	}
+
+	w := f.writer(&rows)
+	for i, result := range results {
+		if result.Code == "" {
+			continue
+		}
+		if err := w.Write(f.pending.Accounts[i].Cells, []string{result.Code, result.Until.Format(time.RFC3339)}); err != nil {
+			return err
+		}
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+
+	written, err := f.read(f.pending.Offset, rows.Len())
+	if err != nil {
+		return err
+	}
+	rest, continues := bytes.CutPrefix(rows.Bytes(), written)
+	if !continues { // the file has changed since, so a repeated row is better than a lost code
+		rest = append([]byte("\n"), rest...)
+	}
+	if err := f.append(rest); err != nil {
+		return err
+	}
+	return os.Remove(f.pendingPath())
+}
+
+// read returns up to n bytes from an offset.
+func (f *codeFile) read(offset int64, n int) ([]byte, error) {
+	return io.ReadAll(io.NewSectionReader(f.file, offset, int64(n)))
+}
+
+func (f *codeFile) append(text []byte) error {
+	if _, err := f.file.Write(text); err != nil {
+		return fmt.Errorf("cannot save the codes: %w", err)
+	}
+	return f.file.Sync()
+}
+
+func (f *codeFile) close() { _ = f.file.Close() } // each write was synced

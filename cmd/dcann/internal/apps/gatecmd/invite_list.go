@@ -1,0 +1,294 @@
+package gatecmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/apps/gate/admin"
+	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/table"
+	"github.com/dcann/dcann/internal/text"
+)
+
+// This file invites the accounts of a list. It holds one batch in memory, and leaves it to the gate to find what the list
+// repeats, and what an earlier run has issued.
+
+// account is an account of a list, from one row or from several that follow each other.
+type account struct {
+	Cells   []string // of its first row
+	Request gate.InvitationRequest
+
+	line, lastLine int
+	problem        error // why it is not sent to the gate
+}
+
+func (a account) lines() string {
+	if a.line == a.lastLine {
+		return fmt.Sprintf("line %d", a.line)
+	}
+	return fmt.Sprintf("lines %d to %d", a.line, a.lastLine)
+}
+
+// inviteCounts is the result of dcann gate invite with a list, in accounts.
+type inviteCounts struct {
+	Invited int `json:"invited"`
+	Earlier int `json:"earlier"`
+	Refused int `json:"refused"`
+}
+
+func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path string) error {
+	if opts.out == "" {
+		return errtag.Usagef("a list needs --out FILE, which gets the only copy of its codes")
+	}
+	if err := o.RefuseTyped("with a list, which has a column for it", "label", "folder"); err != nil {
+		return err
+	}
+
+	in := o.Stdin
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return errtag.Usage(err)
+		}
+		defer file.Close()
+		in = file
+	}
+	list, err := openAccounts(o, in, opts)
+	if err != nil {
+		return errtag.Usagef("%s: %v", path, err)
+	}
+
+	out, err := openCodeFile(opts.out, list.table)
+	if err != nil {
+		return err
+	}
+	defer out.close()
+
+	// The gate may have issued the last batch of an interrupted run.
+	call := admin.Call{ValidSeconds: int64(opts.valid / time.Second), Recover: true}
+	if out.pending.Accounts != nil {
+		if _, err := sendPending(ctx, o, call, out); err != nil {
+			return err
+		}
+	}
+	call.Recover = false
+	call.Run = rand.Text()
+
+	var counts inviteCounts
+	for {
+		batch, err := list.batch()
+		if err != nil {
+			return errtag.Usagef("%s: %v", path, err)
+		}
+		if len(batch) == 0 {
+			return reportInvited(o, counts, opts.out)
+		}
+
+		valid := slices.DeleteFunc(slices.Clone(batch), func(a account) bool { return a.problem != nil })
+		if err := out.begin(valid); err != nil {
+			return err
+		}
+		results, err := sendPending(ctx, o, call, out)
+		if err != nil {
+			return err
+		}
+		counts.add(o, batch, results)
+	}
+}
+
+// sendPending sends the pending accounts to the gate, and saves their codes.
+func sendPending(ctx context.Context, o *operator, call admin.Call, out *codeFile) ([]admin.Invitation, error) {
+	for _, a := range out.pending.Accounts {
+		call.Invitations = append(call.Invitations, a.Request)
+	}
+
+	var results []admin.Invitation
+	err := o.longCall(ctx, admin.PathInviteList, call, &results)
+	if err == nil && len(results) != len(call.Invitations) {
+		err = fmt.Errorf("the gate returned %d results for %d accounts", len(results), len(call.Invitations))
+	}
+	if err == nil {
+		err = out.finish(results)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w. No code is lost: keep %s, and repeat the command with the same --out", err, out.pendingPath())
+	}
+	return results, nil
+}
+
+// add counts a batch, and reports its refused accounts. results has those of the accounts without a problem.
+func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitation) {
+	for _, a := range batch {
+		var result admin.Invitation
+		if a.problem != nil {
+			result.Refusal = a.problem.Error()
+		} else {
+			result = results[0]
+			results = results[1:]
+		}
+
+		switch {
+		case result.Refusal != "":
+			c.Refused++
+			o.Say("%s: %s", a.lines(), text.Visible(result.Refusal))
+		case result.Code == "":
+			c.Earlier++
+		default:
+			c.Invited++
+		}
+	}
+}
+
+func reportInvited(o *operator, c inviteCounts, out string) error {
+	err := o.Did(c, "accounts invited: %d; invited before: %d; refused: %d. Keep %s private: it has the only copy of the codes",
+		c.Invited, c.Earlier, c.Refused, out)
+	if err == nil && c.Refused > 0 {
+		return errtag.Usagef("some accounts got no invitation: correct the lines above, and run the command again. " +
+			"If a folder is repeated or nested, the earlier row has got it, so check that row before you send its code")
+	}
+	return err
+}
+
+// accountList reads the accounts of a list.
+type accountList struct {
+	table   *table.Table
+	columns map[string]int // by name; -1 if the list lacks the column
+	opts    *inviteOptions
+	ahead   *account // from the row after the last batch
+}
+
+// openAccounts finds the columns by their exact names, since a wrong guess would give a folder to the wrong customer.
+func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList, error) {
+	byNameOnly := func(string) bool { return false }
+	t, err := table.Open(in, table.Column{What: "accounts", Holds: byNameOnly, Flag: "--column", Told: opts.column})
+	if err != nil {
+		return nil, err
+	}
+	if t.Header.Cells == nil || t.Empty() {
+		return nil, fmt.Errorf("expected a header with the column %q, and a row for each account below it", opts.column)
+	}
+
+	l := &accountList{table: t, opts: opts, columns: map[string]int{}}
+	for _, name := range []string{"folder", "class", "strand", "plan", "quota"} {
+		isNamed := func(cell string) bool { return strings.EqualFold(input.Trim(cell), name) }
+		at := slices.IndexFunc(t.Header.Cells, isNamed)
+		if slices.ContainsFunc(t.Header.Cells[at+1:], isNamed) {
+			return nil, fmt.Errorf("several columns are named %q: rename all but one", name)
+		}
+		l.columns[name] = at
+	}
+
+	hasClass := l.columns["class"] >= 0 || len(opts.class) > 0
+	switch hasFolders := l.columns["folder"] >= 0; {
+	case hasFolders && !hasClass:
+		return nil, errors.New(`folders need a class that describes their data: add --class, or a column "class"`)
+	case !hasFolders && (hasClass || opts.strand != ""):
+		return nil, errors.New(`a class or a strand describes a folder, but no column is named "folder"`)
+	case !hasFolders:
+		o.Say(`no column is named "folder", so these invitations carry no existing folders`)
+	}
+	return l, nil
+}
+
+// A batch ends with the account that reaches one of these limits.
+const (
+	batchAccounts = 250
+	batchBytes    = 256 << 10
+)
+
+// batch returns the next accounts, or none at the end of the list.
+func (l *accountList) batch() (all []account, _ error) {
+	if l.ahead != nil {
+		all = append(all, *l.ahead)
+		l.ahead = nil
+	}
+
+	for size := 0; ; {
+		row, err := l.table.Next()
+		if err == io.EOF {
+			return all, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		next := l.parse(row)
+		switch label := next.Request.Profile.Label; {
+		case len(all) > 0 && label != "" && label == all[len(all)-1].Request.Profile.Label:
+			all[len(all)-1].merge(next)
+		case len(all) == batchAccounts || size >= batchBytes:
+			l.ahead = &next
+			return all, nil
+		default:
+			all = append(all, next)
+		}
+		for _, cell := range row.Cells {
+			size += len(cell)
+		}
+	}
+}
+
+func (l *accountList) parse(row table.Row) account {
+	cell := func(name string) string { return row.Cell(l.columns[name]) }
+	a := account{Cells: row.Cells, line: row.Line, lastLine: row.Line}
+	a.Request.Secret = strings.ToLower(rand.Text())
+
+	profile := &a.Request.Profile
+	l.opts.profile().Apply(profile)
+	profile.Label = row.Cell(l.table.Key)
+	profile.Plan = cmp.Or(cell("plan"), profile.Plan)
+	if quota := cell("quota"); quota != "" {
+		size, err := input.Size(quota)
+		if err != nil {
+			a.problem = fmt.Errorf("quota %.40q: %w", quota, err)
+		}
+		profile.QuotaBytes = int64(size)
+	}
+
+	if l.columns["folder"] >= 0 {
+		folder := gate.InvitedFolder{Path: cell("folder"), Strand: cmp.Or(cell("strand"), l.opts.strand), Class: l.opts.class}
+		if class := cell("class"); class != "" {
+			folder.Class = strings.FieldsFunc(class, func(c rune) bool { return c == ',' || c == ';' || c == '+' })
+		}
+		a.Request.Folders = []gate.InvitedFolder{folder}
+	}
+
+	switch {
+	case !utf8.ValidString(strings.Join(row.Cells, " ")):
+		a.problem = errors.New("the row is not UTF-8: save the list as CSV UTF-8")
+	case len(row.Cells) > len(l.table.Header.Cells) && strings.Join(row.Cells[len(l.table.Header.Cells):], "") != "":
+		a.problem = fmt.Errorf("the row has more cells than the header: put quotes around a cell that contains %q", l.table.Separator())
+	case profile.Label == "":
+		a.problem = fmt.Errorf("the cell of the column %q is empty", l.opts.column)
+	}
+	return a
+}
+
+// merge adds the next row of the same account.
+func (a *account) merge(next account) {
+	a.lastLine = next.line
+	a.problem = cmp.Or(a.problem, next.problem)
+
+	switch {
+	case a.problem != nil:
+	case next.Request.Folders == nil:
+		a.problem = errors.New("the account is repeated: remove one row")
+	case next.Request.Profile != a.Request.Profile:
+		a.problem = errors.New("the account's rows differ in plan or quota: give each the same")
+	case len(a.Request.Folders) == gate.MaxInvitedFolders:
+		a.problem = fmt.Errorf("an account can have at most %d folders", gate.MaxInvitedFolders)
+	default:
+		a.Request.Folders = append(a.Request.Folders, next.Request.Folders...)
+	}
+}

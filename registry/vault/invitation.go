@@ -1,0 +1,67 @@
+package vault
+
+import (
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// An invitation can carry folders that already have the customer's files. Its code is then SECRET@PROVIDER, so that a wallet
+// sends it to no other vault, and it is redeemed at PathInvitation (apps/FORMAT.md, "An invitation with folders").
+
+// Redemption is the body of a POST to PathInvitation.
+type Redemption struct {
+	Invitation string   `json:"invitation"`
+	Taken      []string `json:"taken,omitempty"` // the ids that the passport uses, which no new place gets
+}
+
+// Redeemed is the response to a Redemption.
+type Redeemed struct {
+	Places []InvitedPlace `json:"places"`
+}
+
+// InvitedPlace is a place that an invitation has given to its holder, with the classes that the provider names for its files.
+type InvitedPlace struct {
+	ID    string   `json:"id"`
+	Path  string   `json:"path"`
+	Class []string `json:"class"`
+}
+
+// HasFolders reports whether a code is that of an invitation with folders.
+func HasFolders(code string) bool { return strings.Contains(code, "@") }
+
+// ErrHasFolders is the error for such a code in a request for a place, which cannot deliver its folders.
+var ErrHasFolders = grant.Errorf(Invalid, "this invitation carries your existing folders, and was not used")
+
+// Redeem makes the folders of an invitation the holder's places. The same holder can repeat it.
+func (s *Session) Redeem(ctx context.Context, r Redemption) ([]InvitedPlace, error) {
+	body, err := json.Marshal(r)
+	if err != nil {
+		return nil, grant.Errorf(Invalid, "%v", err)
+	}
+
+	var redeemed Redeemed
+	err = s.call(ctx, http.MethodPost, PathInvitation, "application/json", body, &redeemed)
+	if errors.Is(err, NotFound) {
+		return nil, grant.Errorf(NotFound, "the gate at %s is too old for an invitation with folders, which was not used: "+
+			"ask its provider to upgrade all gates", s.Gate.Issuer)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if len(redeemed.Places) == 0 {
+		return nil, grant.Errorf(WrongGate, "the gate at %s named no folder for the invitation", s.Gate.Issuer)
+	}
+	for _, p := range redeemed.Places {
+		if !registry.ValidLabel(p.ID) || !registry.ValidPath(p.Path) {
+			return nil, grant.Errorf(WrongGate, "the gate at %s gave an id or a path that no strand can have", s.Gate.Issuer)
+		}
+	}
+	return redeemed.Places, nil
+}
