@@ -34,15 +34,21 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 		for _, c := range []struct {
 			voters lookup.Voters
 			banner string
+			advice string // the manual's page
 		}{
-			{lookup.Voters{Total: 3}, ""},
-			{lookup.Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached."},
-			{lookup.Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node."},
-			{lookup.Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node."},
+			{lookup.Voters{Total: 3}, "", ""},
+			{lookup.Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached.", "docs/runbook.md"},
+			{lookup.Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node.", "docs/disaster.md"},
+			{lookup.Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node.", "docs/disaster.md"},
 		} {
 			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() lookup.Voters { return c.voters } }})
+			page := f.get("/").body
+			if advice := regexp.MustCompile(`(?s)dcann cluster status.*(docs/\w+\.md)|$`).FindSubmatch(page)[1]; string(advice) != c.advice {
+				t.Errorf("%+v: got a command and the page %q, want %q", c.voters, advice, c.advice)
+			}
+
 			var banner []byte
-			if match := regexp.MustCompile(`role="note"><p><b>(.*)</b>`).FindSubmatch(f.get("/").body); match != nil {
+			if match := regexp.MustCompile(`role="note"><p><b>(.*)</b>`).FindSubmatch(page); match != nil {
 				banner = match[1]
 			}
 			if string(banner) != c.banner {

@@ -159,10 +159,10 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		n1.start()
 		n2.start()
 		for _, s := range []*server{n1, n2} {
-			testkit.Eventually(t, s.name+" waits to be admitted", func() bool {
+			testkit.Eventually(t, s.name+" says why it waits", func() bool {
 				s.mu.Lock()
 				defer s.mu.Unlock()
-				return s.waiting != ""
+				return strings.Contains(s.waiting, `too many voters have no data or an older copy (n1, n2): see "Quorum loss"`)
 			})
 		}
 

@@ -225,6 +225,10 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 		return fmt.Errorf("an operator: %w", forbidden), false, nil
 	case runningPeer != "":
 		waitingFor = fmt.Errorf("a leader of the cluster that %s belongs to", runningPeer)
+		if lost := b.lostMajority(replies); len(lost) > 0 {
+			return fmt.Errorf(`%w, but too many voters have no data or an older copy (%s): see "Quorum loss" in disaster.md`,
+				waitingFor, strings.Join(lost, ", ")), false, nil
+		}
 		if missing.Len() > 0 {
 			return fmt.Errorf("%w: there is no answer from %w", waitingFor, missing.Err()), false, nil
 		}
@@ -239,6 +243,32 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 		return errtext.Private(errors.New("a cluster to be started by its founding members"), fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
 	return nil, true, nil
+}
+
+// lostMajority names the voters that are empty or rolled back, as this node is, if the others are too few to elect a leader.
+func (b *startup) lostMajority(replies []Answer) (names []string) {
+	lost := map[string]bool{b.cfg.Name: true}
+	var newest HelloReply // of the nodes with usable data, the one with the latest list of voters
+	for _, reply := range replies {
+		switch hello := reply.Hello; {
+		case reply.Err != nil:
+		case hello.Forgot || !hello.HasRun && !hello.Founded:
+			lost[reply.Peer.Name] = true
+		case hello.HasRun && hello.Changed >= newest.Changed:
+			newest = hello
+		}
+	}
+
+	for _, voter := range newest.Voters {
+		if lost[voter.Name] {
+			names = append(names, voter.Name)
+		}
+	}
+	if 2*len(names) < len(newest.Voters) {
+		return nil
+	}
+	slices.Sort(names)
+	return names
 }
 
 // bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.

@@ -117,6 +117,9 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 		hello := func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) }
 		return peerrpc.Respond(ctx, request, hello)
 	}
+	if b.rolledBack {
+		return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
+	}
 	return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
 }
 
