@@ -35,7 +35,7 @@ func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overvi
 
 	// A node that leaves the list may have had its own address only there.
 	var lines []string
-	listed := slices.ContainsFunc(voters, func(p peerrpc.Peer) bool { return p.Name == before.Name })
+	listed := addressIn(voters, before.Name) != ""
 	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}
@@ -53,10 +53,27 @@ func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overvi
 		return nil, false, err
 	}
 
+	// A node that was added later has a node-address, which would override its new entry in the list.
+	address := addressIn(voters, before.Name)
+	if listed && before.NodeAddress != "" && address != before.NodeAddress && address != addressIn(before.Nodes, before.Name) {
+		text, err = env.ReplaceSetting(text, path, "node-address", []string{fmt.Sprintf("node-address: %q", address)})
+		if err != nil {
+			return nil, false, err
+		}
+	}
+
 	if _, err := env.ParseConfig(bytes.NewReader(text), path); err != nil {
 		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
 	}
 	return text, true, nil
+}
+
+// addressIn returns the address of the named node, or "" if it is not listed.
+func addressIn(nodes []peerrpc.Peer, name string) string {
+	if i := slices.IndexFunc(nodes, func(p peerrpc.Peer) bool { return p.Name == name }); i >= 0 {
+		return nodes[i].Address
+	}
+	return ""
 }
 
 // checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a

@@ -60,8 +60,8 @@ in the list has changed.
 If no node is running, as in the dcann cluster init directory or before a restore, pass the voters
 with --node. The command prints them in that format.
 
-Other settings, comments, and each file's mode and owner are preserved. If any file would become
-invalid, no file is changed.`,
+If a voter's address changes, its node-address setting follows. Other settings, comments, and each
+file's mode and owner are preserved. If any file would become invalid, no file is changed.`,
 		Example: `  dcann cluster update-config --config /etc/dcann/node.yaml
   dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
   dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
