@@ -36,6 +36,9 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 	n.witnessMetrics(out, s, status)
 	raftMetrics(out, status)
 	countMetrics(out, s.store.Counts())
+	if p := s.store.Policy(); p != nil {
+		out.Gauge("dcann_policy_version", "Version of the policy in force. Absent before the first policy.", float64(p.Version))
+	}
 	if status.Role == "leader" {
 		memberMetrics(out, s.cluster.Known().Nodes)
 	}

@@ -261,6 +261,7 @@ func TestMetricsOfSingleNode(t *testing.T) {
 		"dcann_raft_apply_lag_entries":         0,
 		"dcann_member_healthy":                 1,
 		"dcann_disk_low":                       0,
+		"dcann_policy_version":                 1,
 		"dcann_state_level":                    state.MaxClusterVersion,
 		"dcann_clock_offset_seconds":           0,
 		"dcann_application_oldest_age_seconds": 0,

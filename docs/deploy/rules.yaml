@@ -400,6 +400,25 @@ groups:
           summary: "{{ $labels.instance }} finds that foreign resolvers refuse this country."
           runbook: runbook.md#resolvers-refuse-the-country
 
+  # Nodes: what an accreditation key has signed. Both alerts last for an hour. The maximum ignores a node that is catching up.
+  - name: dcann-decisions
+    rules:
+      - alert: DcannPolicyChanged
+        expr: changes((max by (job) (dcann_policy_version))[1h:1m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The policy of {{ $labels.job }} has changed. If you did not change it, an accreditation key may be stolen."
+          runbook: runbook.md#the-policy-has-changed
+      - alert: DcannOrganisationRevoked
+        # Only a rise counts: a revoked organisation that closes its record lowers the number.
+        expr: >-
+          max by (job) (dcann_organisations{status="revoked"})
+          > min_over_time((max by (job) (dcann_organisations{status="revoked"}))[1h:1m])
+        labels: {severity: page}
+        annotations:
+          summary: "An organisation in {{ $labels.job }} was revoked. If you did not revoke it, an accreditation key is stolen."
+          runbook: runbook.md#an-organisation-was-revoked
+
   # Resolvers, and the servers that prove records themselves: the wallet's host, gates, attestors and coalitions.
   - name: dcann-resolving
     rules:

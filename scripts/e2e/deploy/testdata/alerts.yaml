@@ -123,6 +123,27 @@ DcannNodePortCrowded: {at: 12, fires: [dcann_node_strangers_closed_total 0+5x12]
 DcannLogLinesDropped: {at: 1, fires: [dcann_log_lines_dropped_total 0 1], quiet: [dcann_log_lines_dropped_total 7 7]}
 
 DcannDiskFull: {at: 1, fires: [dcann_disk_low 0 1], quiet: [dcann_disk_low 1 0]}
+DcannPolicyChanged:
+  at: 70
+  fires:
+    - dcann_policy_version 1x68 2
+    - dcann_policy_version 1x20 _x30 2x20 # while no node was scraped
+    - dcann_policy_version 3x60 2x10 # a restore has lost a policy
+  quiet:
+    - dcann_policy_version 1x5 2x65
+    - dcann_policy_version _x60 1x10 # a new registry
+    - dcann_policy_version 2x70 & dcann_policy_version{job="dcann",instance="b"} _x60 1 2x9 # a node catches up
+DcannOrganisationRevoked:
+  at: 70
+  fires:
+    - dcann_organisations{status="revoked"} 0x68 1
+    - dcann_organisations{status="revoked"} 4x20 _x30 5x20
+    - dcann_organisations{status="revoked"} 2x30 1x20 2x20
+  quiet:
+    - dcann_organisations{status="revoked"} 0x5 1x65
+    - dcann_organisations{status="revoked"} 2x60 1x10
+    - dcann_organisations{status="revoked"} _x60 3x10 & dcann_organisations{status="suspended"} 0x60 1x10
+    - dcann_organisations{status="revoked"} 2x70 & dcann_organisations{job="dcann",instance="b",status="revoked"} _x60 0 2x9
 DcannUnusualGrowth:
   at: 1520
   fires:
