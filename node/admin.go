@@ -137,17 +137,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 // adminCluster mounts the routes for membership, leadership, consistency checks and the clock.
 func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.adminCall(func(s *session, r *http.Request) (any, error) {
-		o, err := s.cluster.Overview(r.Context())
-		n.addLogStatus(&o, s)
-		o.Country = string(n.Country())
-		if p := s.store.Policy(); p != nil {
-			o.PolicyVersion = p.Version
-			o.AccreditationKeys = p.Accreditation
-			o.ServiceKeys = p.Service
-		}
-		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
-		o.Survival = n.faultTolerance(r.Context(), s, o) // needs the certificates from the profiles
-		return o, err
+		return n.overview(r.Context(), s)
 	}))
 
 	mux.Handle("POST "+wire.PathFound, adminrpc.Handle(func(r *http.Request) (any, error) {
@@ -181,6 +171,29 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		return s.clockReport(beforeConfirming)
 	}))
+}
+
+// overview gathers all that dcann cluster status shows.
+func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) {
+	// The witnesses are asked meanwhile, so that their timeout does not add to the others.
+	loss := make(chan *wire.RestoreLoss, 1)
+	go func() { loss <- n.restoreLoss(ctx, s.store) }()
+
+	o, err := s.cluster.Overview(ctx)
+	n.addLogStatus(&o, s)
+	o.Country = string(n.Country())
+	if p := s.store.Policy(); p != nil {
+		o.PolicyVersion = p.Version
+		o.AccreditationKeys = p.Accreditation
+		o.ServiceKeys = p.Service
+	}
+
+	profiles := s.cluster.Profiles(ctx, o)
+	addProfiles(&o, profiles)
+	addBackups(&o, profiles, time.Now())
+	o.Survival = n.faultTolerance(ctx, s, o) // needs the certificates from the profiles
+	o.LastRestore = <-loss
+	return o, err
 }
 
 // maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.

@@ -186,6 +186,9 @@ type Parts struct {
 	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
 	MemoryLimit int64
 
+	// Release is the number of this program's release, for dcann cluster status. It may be empty.
+	Release string
+
 	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status judges the settings file
 	// and not the running process. nil means that the list does not change.
 	ListedNodes func() ([]peerrpc.Peer, error)

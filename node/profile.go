@@ -23,7 +23,7 @@ var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zon
 
 // profile implements cluster.Config.Profile.
 func (n *Node) profile() peerrpc.Profile {
-	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings()}
+	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Release: n.config.Release}
 	if n.mesh != nil {
 		p.Certificate = new(wire.NodeCertificate(n.mesh.Certificate()))
 	}
@@ -36,6 +36,7 @@ func (n *Node) profile() peerrpc.Profile {
 		checks := append(n.memberChecks(s), n.operatorChecks(s, settingsErr)...)
 		p.Warnings = checks.ForOperator(readiness.Warn)
 		p.Notes = checks.ForOperator(readiness.Note)
+		p.Backups = &peerrpc.BackupTimes{Full: int64(n.lastBackup.Seconds()), Changes: int64(n.lastChanges.Seconds())}
 	})
 	return p
 }
@@ -75,8 +76,9 @@ func (n *Node) sharedSettings() map[string]string {
 // addProfiles adds what the members' profiles show to an overview.
 func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	o.Certificates = map[string]wire.NodeCertificate{}
-	for _, member := range o.Nodes {
+	for i, member := range o.Nodes {
 		p, known := profiles[member.Name]
+		o.Nodes[i].Release = p.Release
 		if !known && member.Healthy {
 			o.Notes = append(o.Notes, member.Name+": its settings are not checked: it did not answer")
 		}

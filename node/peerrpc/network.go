@@ -105,4 +105,14 @@ type Profile struct {
 	Notes    []string          `cbor:"4,keyasint,omitempty"` // what need not be a fault of the cluster, such as the error of one witness
 
 	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // what it has loaded
+
+	// Releases before 0.22.0 send neither of these.
+	Release string       `cbor:"6,keyasint,omitempty"`
+	Backups *BackupTimes `cbor:"7,keyasint,omitempty"`
+}
+
+// BackupTimes has the Unix times of a member's last full backup and last change file. 0 means that it has recorded none.
+type BackupTimes struct {
+	Full    int64 `cbor:"1,keyasint,omitempty"`
+	Changes int64 `cbor:"2,keyasint,omitempty"`
 }

@@ -98,6 +98,30 @@ type Overview struct {
 	ServiceKeys       []jws.Multikey `json:"serviceKeys,omitempty"`
 
 	Survival *Survival `json:"survival,omitempty"`
+
+	// LastBackup and LastChanges are the newest full backup and the newest change file that a responding member has recorded.
+	// They are absent if none is known.
+	LastBackup  *RecordedBackup `json:"lastBackup,omitempty"`
+	LastChanges *RecordedBackup `json:"lastChanges,omitempty"`
+
+	// LastRestore is absent unless a restore or a recovery has ended a log of this registry.
+	LastRestore *RestoreLoss `json:"lastRestore,omitempty"`
+}
+
+// RecordedBackup says when a member last learned that one of its backups was verified and stored.
+type RecordedBackup struct {
+	Node string `json:"node"`
+	Time Time   `json:"time"`
+}
+
+// RestoreLoss says what the last restore or recovery has lost of the log that it ended.
+type RestoreLoss struct {
+	Log string `json:"log"` // origin of that log
+
+	// Lost counts the entries, seals included, that Witness has cosigned after the last one that the registry is known to have
+	// kept. Witness is the one that has seen most. Both are absent if no witness knows the end of that log.
+	Lost    *int64 `json:"lost,omitempty"`
+	Witness string `json:"witness,omitempty"`
 }
 
 // WarningNoWitness appears in Overview.Warnings if a registry runs without witnesses. That is a valid choice, not a fault.
@@ -147,6 +171,9 @@ type NodeStatus struct {
 	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
+
+	// Release is the number of its release, such as 0.22.0, which Version lacks in a build from source. Earlier releases omit it.
+	Release string `json:"release,omitempty"`
 
 	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
 

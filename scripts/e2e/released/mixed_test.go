@@ -237,6 +237,29 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	}
 }
 
+// Each release's command gets a status from each release's node. Only today's command and node know of backups.
+func TestMixedClusterShowsStatus(t *testing.T) {
+	c := newMixedCluster(t, "--min-free 32MiB")
+	c.Run("backup --admin unix:xa/n2/data/admin.sock --to xa.backup")
+
+	for _, leader := range bothLeaders {
+		c.lead(leader)
+		for _, program := range []string{c.old, c.current} {
+			c.Program = program
+			for _, asked := range bothLeaders {
+				c.Await(func() error {
+					status, err := c.Try("cluster status --check --admin unix:%s/data/admin.sock", nodeName(asked))
+					knowsBackup := program == c.current && asked == 2
+					if err == nil && strings.Contains(status, "last backup: ") != knowsBackup {
+						return fmt.Errorf("n%d shows\n%s\nexpected the last backup: %t", asked, status, knowsBackup)
+					}
+					return err
+				})
+			}
+		}
+	}
+}
+
 // Installing a package restarts nothing, so today's commands meet the previous release's servers. They show their refusals too.
 func TestCommandsManageReleasedServers(t *testing.T) {
 	testkit.Long(t)

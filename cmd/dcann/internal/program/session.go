@@ -25,6 +25,7 @@ type Session struct {
 	Env     map[string]string
 	Now     func() time.Time
 	Version string // of this binary
+	Release string // the number of its release, which Version may lack
 	AtEnd   func() // if set, it is called when everything is written, before the process ends
 
 	// LogsJSON is set in a server with log-format json. Each message, and the final error, is then one line of JSON.

@@ -38,7 +38,7 @@ move the contents of old-data-TIME back into the data directory, and remove the 
 If the command is interrupted, rerun it. If the node is already empty, it succeeds and creates no
 old-data-TIME.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
-  dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
+  dcann serve --config D/n1/node.yaml &
   dcann cluster reset --config D/n1/node.yaml --purge`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},

@@ -53,6 +53,21 @@ n2    a:2      voter   -     -        -    none     -                    -      
 	}
 }
 
+func TestStatusNamesRelease(t *testing.T) {
+	t.Parallel()
+	for want, n := range map[string]wire.NodeStatus{
+		"v0.22.0":      {Version: "v0.22.0", Release: "0.22.0"},
+		"0.22.0+devel": {Version: "devel", Release: "0.22.0"},
+		"0.22.0":       {Release: "0.22.0"}, // without a leader, only a member's profile is known
+		"devel":        {Version: "devel"},  // an earlier release
+		"":             {},
+	} {
+		if got := version(n); got != want {
+			t.Errorf("%+v is shown as %q, want %q", n, got, want)
+		}
+	}
+}
+
 // Only the leader signs checkpoints, so proofs stop only if the leader is the node that cannot sign: n1.
 func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 	t.Parallel()

@@ -132,6 +132,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 	c.MemoryLimit = p.MemoryLimit
 	c.OnLock = p.ClearReadyFile
 	c.MarkDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
+	c.Release = s.Session.Release
 	if r.nodesInFile && len(c.Nodes) > 0 {
 		c.ListedNodes = nodeconfig.NodesReader(s.Flags.Lookup("config").Value.String())
 	}

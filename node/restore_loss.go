@@ -1,0 +1,73 @@
+package node
+
+// This file tells dcann cluster status what a restore or a recovery has lost. The registry cannot know that itself. But its
+// witnesses still serve the last checkpoint that they have cosigned of the log that ended.
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"sync"
+
+	"github.com/dcann/dcann/node/state"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// restoreLoss asks the witnesses about the last log that has ended. It returns nil if there is no such log.
+func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.RestoreLoss {
+	former := store.Log().Former()
+	if len(former) == 0 {
+		return nil
+	}
+	last, err := proof.ParseCheckpoint(former[len(former)-1])
+	if err != nil {
+		return nil // the store has parsed it before
+	}
+
+	loss := &wire.RestoreLoss{Log: last.Origin}
+	trust, transport := n.witnessesOf(n.Country())
+	if trust == nil {
+		return loss
+	}
+	witness, seen := longestCosigned(ctx, trust.Witnesses(last.Origin), transport, last.Origin)
+	if seen.Size < last.Size { // no witness has answered, or all had fallen behind
+		return loss
+	}
+
+	loss.Witness = witness
+	loss.Lost = new(int64(0))
+	if store.Log().Holds(seen.Size, seen.Root) != nil {
+		timelines := store.Timelines()
+		_, epoch := proof.SplitOrigin(last.Origin) // 0 in the first log
+		shared, _, _ := timelines.Shared(cmp.Or(epoch, timelines[0].Epoch))
+		*loss.Lost = max(0, seen.Size-max(int64(shared), last.Size))
+	}
+	return loss
+}
+
+// longestCosigned returns the largest checkpoint of a log that a witness shows with its own cosignature, and that witness's name.
+// The size is 0 if none does.
+func longestCosigned(ctx context.Context, witnesses []proof.Witness, transport http.RoundTripper,
+	origin string) (name string, longest proof.Checkpoint) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	notes := make([]string, len(witnesses))
+	var asking sync.WaitGroup
+	for i, w := range witnesses {
+		asking.Go(func() { notes[i], _ = client.Witness{URL: w.URL, Transport: transport}.Latest(ctx, origin) })
+	}
+	asking.Wait()
+
+	for i, w := range witnesses {
+		c, err := proof.ParseCheckpoint(notes[i])
+		_, _, cosigned := w.Cosignature(notes[i])
+		if err == nil && cosigned && c.Origin == origin && c.Size > longest.Size {
+			name = w.Name
+			longest = c
+		}
+	}
+	return name, longest
+}
