@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,6 +40,33 @@ func TestRunbookSuitsProduction(t *testing.T) {
 				t.Errorf("%s: %q %s", title, commands[i], mistake)
 			}
 		}
+	}
+}
+
+// TestRestoreOntoNewServersIsShort counts the commands that an operator types. Each line of a loop counts once.
+func TestRestoreOntoNewServersIsShort(t *testing.T) {
+	t.Parallel()
+	sections := []string{
+		"Set up new servers", "Restoring from a bucket", "Start the nodes", "Before you reopen", "The new log", "Checking the result",
+	}
+	page := e2e.ReadFile(t, "docs/disaster.md")
+	procedures := e2e.Procedures(t)
+	loopSyntax := regexp.MustCompile(`^for [^;]*; do|^done$`)
+
+	count := 0
+	for _, title := range sections {
+		if !strings.Contains(page, "# "+title+"\n") || len(procedures[title]) == 0 {
+			t.Errorf("docs/disaster.md has no commands under %q", title)
+		}
+		for line := range strings.SplitSeq(strings.Join(procedures[title], "\n"), "\n") {
+			if loopSyntax.ReplaceAllString(line, "") != "" && !strings.HasSuffix(line, `\`) {
+				count += 1 + strings.Count(line, " && ")
+			}
+		}
+	}
+
+	if count > 17 || !strings.Contains(page, fmt.Sprintf("takes %d commands", count)) {
+		t.Errorf("the restore takes %d commands: expected at most 17, and that the page says how many", count)
 	}
 }
 

@@ -105,7 +105,7 @@ func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	var policy struct{ Statement json.RawMessage }
 	storagetest.Must(t, json.Unmarshal([]byte(blockOf(t, bucketPolicy, page)), &policy))
 	storagetest.LimitCredentials(t, endpoint, strings.Trim(string(policy.Statement), "[]"))
-	saveCredentials("aws-as-node", "backup-credentials")
+	saveCredentials("aws-as-node", "D/backup-credentials")
 
 	t.Setenv("AWS_ACCESS_KEY_ID", "") // the nodes must use their files
 	return endpoint

@@ -113,6 +113,31 @@ func TestTrialPage(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
+// TestOperatorsPage types the indented lines of dcann help operators, as they stand and for a real country. --yes stands for the
+// operator's answers.
+func TestOperatorsPage(t *testing.T) {
+	t.Parallel()
+	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
+	commands := strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1), "")
+
+	const apply = `export DCANN_RETRY=60s
+dcann key new --out shop.pem
+org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
+`
+	for country, identity := range map[string]string{"xa": "", "fr": "--identity D/backup-key.txt"} {
+		t.Run(country, func(t *testing.T) {
+			t.Parallel()
+			typed := strings.NewReplacer("--country xa", "--country "+country, "dcann org queue", apply+"dcann org queue",
+				`"$org"`, `--yes "$org"`).Replace(commands)
+			verify := "dcann org list --status suspended\n" +
+				"dcann restore --rehearse scratch --trust D/trust.txt " + identity + " registry.backup\n" +
+				"dcann cluster status --config D/n2/node.yaml\n"
+			sample := "…Corner Shop…\nthe test restore passed…\nlast backup: … ago, by n1\n"
+			typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+typed+"```\n\n```sh\n"+verify+"```\n\n```text\n"+sample+"```\n")
+		})
+	}
+}
+
 // TestReadmeLookup follows the demo's last lines. The first link must show Alice's passport, and others a node's home page
 // and API reference. The curl command and its response must match the README. No secret may be printed.
 func TestReadmeLookup(t *testing.T) {

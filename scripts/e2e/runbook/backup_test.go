@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/e2e"
 )
 
 // procedureBackup backs up to a directory under writes, and restores to a new cluster and to a single node.
@@ -29,9 +30,9 @@ func procedureBackup(t *testing.T) {
 	d.stop(voters...)
 
 	d.boot("m1", "m2", "m3")
-	d.section("Restoring to servers with other names").all()
+	d.section("Restoring with new keys").all()
 	g = d.section("Restoring from directories").with("n1 n2 n3", "m1 m2 m3")
-	g.runThrough("--plan")
+	expectText(t, g.runThrough("--rehearse"), "the test restore passed")
 	restore := g.next("dcann restore")
 	g.end()
 	d.expectRefusal(restore, "--trust FILE")
@@ -45,7 +46,7 @@ func procedureBackup(t *testing.T) {
 	d.expectRecords(ids, "m1", "m2", "m3")
 
 	// The log of a restored registry does not reach back to its beginning. So an emptied node is sent the whole state.
-	d.section("Replacing a dead disk").with("n1", "m1", "n2", "m3").all()
+	d.section("Resetting a node").with("n1", "m1", "n2", "m3").all()
 	d.awaitHealthy("m1", 3)
 	d.expectRecords(ids, "m3")
 	if d.sumMetric("dcann_raft_states_sent_total", "m1", "m2") == 0 {
@@ -87,19 +88,22 @@ func procedureBucket(t *testing.T) {
 	d.expectRefusal(dcannOn("n3", "cluster recover"), "has writes that this node lacks")
 
 	d.listVotersOffline()
-	d.section("Prepare the servers").all()
-	g := d.section("Restoring from a bucket")
-	plan := g.run("--plan")
-	timeline := regexp.MustCompile(`timeline: (\w+)\nbackup: s3://`).FindStringSubmatch(plan)
+	g := d.section("Empty the old servers")
+	tested := g.run("--rehearse")
+	timeline := regexp.MustCompile(`timeline: (\w+)\nbackup: s3://`).FindStringSubmatch(tested)
 	if timeline == nil {
-		t.Fatalf("the plan names no timeline with a backup in the bucket:\n%s", plan)
+		t.Fatalf("the test restore names no timeline with a backup in the bucket:\n%s", tested)
 	}
+	g.all()
 
+	g = d.section("Restoring from a bucket")
 	expectText(t, g.run("dcann restore"), "reached the recovery point")
 	g.end()
 	d.section("Start the nodes").all()
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(ids, voters...)
+
+	d.section("Before you reopen").all()
 
 	// The restored registry has a new log, whose key must be in the country's entry for the root zone.
 	d.section("Your zone entry").all()
@@ -119,7 +123,44 @@ func procedureBucket(t *testing.T) {
 	g.end()
 }
 
-// useBucket starts MinIO, and names its bucket in the voters' settings.
+// procedureNewServers loses all servers, and restores from the bucket onto new ones at other addresses, with nothing but D.
+func procedureNewServers(t *testing.T) {
+	d := newGrownCluster(t)
+	d.useBucket()
+	d.section("Backing up before a change").all()
+	ids := d.startWriter(voters...).end()
+	d.backUpChanges("n2")
+	d.kill(voters...)
+	for _, name := range voters {
+		d.mustRun(on(name, "find /etc/dcann /var/lib/dcann /var/lib/dcann-founded /var/backups/dcann -mindepth 1 -delete"))
+		d.mustRun("sed -i /^node-listen/s/:7500/" + d.secondIP(name) + ":7500/ D/" + name + "/node.yaml") // the old address is dead
+	}
+
+	d.mustRun("touch known_hosts")
+	g := d.section("Set up new servers").with(".fr.example:7500", ".dc2.fr.example:7500", "ssh-keygen", "ssh-keygen -f known_hosts")
+	g.run("ssh-keygen")
+	if install := g.next("apt-get"); !strings.Contains(e2e.ReadFile(t, e2e.Running), install) {
+		t.Errorf("%s lacks these commands, so no test runs them with real packages:\n%s", e2e.Running, install)
+	}
+	g.all()
+	for _, title := range []string{"Restoring from a bucket", "Start the nodes", "Before you reopen", "The new log"} {
+		d.section(title).all()
+	}
+	d.awaitHealthy("n1", 3)
+	d.expectRecords(ids, voters...)
+	d.expectProof("n2", "D/trust.txt")
+
+	g = d.section("Checking the result")
+	status := d.statusWithLeader(g.next("dcann cluster status"))
+	for _, want := range []string{"n3.dc2.fr.example:7500", "\nlast backup: ", "ended the log registry.fr.example/xa; no witness"} {
+		expectText(t, status, want)
+	}
+	expectText(t, g.run("--full"), "equal: hashes and all rows of 3 nodes")
+	g.end()
+	d.mustRun(dcannOn("n1", "cluster status --check"))
+}
+
+// useBucket starts MinIO, and names its bucket in the voters' settings and in their copies in D.
 func (d *workspace) useBucket() {
 	d.t.Helper()
 	d.mustRun("mkdir -p objects/backups")
@@ -129,12 +170,13 @@ func (d *workspace) useBucket() {
 	proc.Start(d.t, cmd)
 	d.mustRun("until curl -sf https://laptop.fr.example:9000/minio/health/cluster; do sleep 1; done")
 
-	write(d.t, filepath.Join(d.dir, "credentials"), "[default]\naws_access_key_id = registry\naws_secret_access_key = only-for-this-test\n")
-	const settings = "backup-dir: s3://backups/fr\nbackup-endpoint: https://laptop.fr.example:9000\nbackup-credentials: credentials"
+	write(d.t, filepath.Join(d.dir, "D", "backup-credentials"),
+		"[default]\naws_access_key_id = registry\naws_secret_access_key = only-for-this-test\n")
+	const settings = "backup-dir: s3://backups/fr\nbackup-endpoint: https://laptop.fr.example:9000\n" +
+		"backup-credentials: backup-credentials"
 	for _, name := range voters {
-		d.mustRun(on(name, "install -o dcann -m 600 $PWD/credentials /etc/dcann/"))
-		d.mustRun(on(name, "sed -i /^backup-dir:/d /etc/dcann/node.yaml"))
-		d.mustRun(on(name, "tee -a /etc/dcann/node.yaml <<< '"+settings+"'"))
+		d.mustRun("sed -i /^backup-dir:/d D/" + name + "/node.yaml; echo '" + settings + "' >> D/" + name + "/node.yaml")
+		d.mustRun(on(name, "install -o dcann -m 600 $PWD/D/backup-credentials $PWD/D/"+name+"/node.yaml /etc/dcann/"))
 	}
 }
 

@@ -65,8 +65,10 @@ func procedureClock(t *testing.T) {
 	}
 
 	// Restore to the moment before the jump.
-	d.section("Prepare the servers").all()
 	d.section("Restoring to an earlier time").with("n1", "n2", "2026-07-01T14:30:00Z", until).all()
+	emptying := d.section("Empty the old servers")
+	emptying.next("--rehearse") // that was the test restore
+	emptying.all()
 	d.expectRefusal(dcannOn("n2", "restore --identity - < D/backup-key.txt"), "list its present voters in the setting 'node'")
 	d.listVotersOffline()
 	d.section("Restoring from directories").with("dcann restore", "dcann restore --until "+until).all()

@@ -102,38 +102,43 @@ func (g *guide) runThrough(part string) string {
 
 // procedures maps the sections to the tests that run them. nil: the test of another section runs it.
 var procedures = map[string]func(*testing.T){
-	"Founding a registry":                   procedureFounding,
-	"Checking the cluster":                  nil, // with the founding
-	"Adding a read replica":                 procedureReplica,
-	"Making a read replica vote":            procedurePromotion,
-	"Spanning data centres":                 procedureSites,
-	"Rolling restart":                       procedureRollingRestart,
-	"The usual upgrade":                     procedureUpgrade,
-	"Replacing a dead disk":                 procedureDeadDisk,
-	"Adding a voter":                        procedureNewName,
-	"Removing a node":                       procedureTakingOut,
-	"Moving a node to another address":      procedureMoving,
-	"Updating the voter list":               procedureListing,
-	"Losing a minority":                     procedureMinority,
-	"Losing the majority":                   procedureMajority,
-	"Restoring from a bucket":               procedureBucket,
-	"Prepare the servers":                   nil, // with the bucket
-	"Start the nodes":                       nil, // with the bucket
-	"Choosing a timeline":                   nil, // with the bucket
-	"Your zone entry":                       nil, // with the bucket
-	"Cleaning up":                           nil, // with the bucket
-	"Backing up before a change":            procedureBackup,
-	"Restoring from directories":            nil, // with the backup
-	"Restoring to a single node":            nil, // with the backup
-	"Restoring to servers with other names": nil, // with the backup
-	"A wrong clock":                         procedureClock,
-	"Registry time that is ahead":           nil, // with the wrong clock
-	"Restoring to an earlier time":          nil, // with the wrong clock
-	"Changing the policy":                   procedurePolicy,
-	"Withdrawing an accreditation key":      nil, // with the policy
-	"Changing the checkpoint key":           procedureCheckpointKey,
-	"Renewing a node's certificate":         procedureCertificate,
-	"Replacing the CA":                      nil, // with the certificate
+	"Founding a registry":              procedureFounding,
+	"Checking the cluster":             nil, // with the founding
+	"Adding a read replica":            procedureReplica,
+	"Making a read replica vote":       procedurePromotion,
+	"Spanning data centres":            procedureSites,
+	"Rolling restart":                  procedureRollingRestart,
+	"The usual upgrade":                procedureUpgrade,
+	"Replacing a dead disk":            procedureDeadDisk,
+	"Resetting a node":                 nil, // with the dead disk
+	"Adding a voter":                   procedureNewName,
+	"Removing a node":                  procedureTakingOut,
+	"Moving a node to another address": procedureMoving,
+	"Updating the voter list":          procedureListing,
+	"Losing a minority":                procedureMinority,
+	"Losing the majority":              procedureMajority,
+	"Restoring from a bucket":          procedureBucket,
+	"Empty the old servers":            nil, // with the bucket
+	"Start the nodes":                  nil, // with the bucket
+	"Choosing a timeline":              nil, // with the bucket
+	"Your zone entry":                  nil, // with the bucket
+	"Cleaning up":                      nil, // with the bucket
+	"Set up new servers":               procedureNewServers,
+	"Before you reopen":                nil, // with the new servers
+	"The new log":                      nil, // with the new servers
+	"Checking the result":              nil, // with the new servers
+	"Backing up before a change":       procedureBackup,
+	"Restoring from directories":       nil, // with the backup
+	"Restoring to a single node":       nil, // with the backup
+	"Restoring with new keys":          nil, // with the backup
+	"A wrong clock":                    procedureClock,
+	"Registry time that is ahead":      nil, // with the wrong clock
+	"Restoring to an earlier time":     nil, // with the wrong clock
+	"Changing the policy":              procedurePolicy,
+	"Withdrawing an accreditation key": nil, // with the policy
+	"Changing the checkpoint key":      procedureCheckpointKey,
+	"Renewing a node's certificate":    procedureCertificate,
+	"Replacing the CA":                 nil, // with the certificate
 }
 
 // TestProcedures runs every procedure of the manual, command by command, on real nodes. Except for the founding, their

@@ -120,31 +120,25 @@ type notYet string
 
 func (n notYet) Error() string { return string(n) }
 
-// procedureDeadDisk types the section for n2, and right after its end for n3. By then n2 must have its vote
-// back, since n1 alone is no majority.
+// procedureDeadDisk replaces the disk of n2, and resets n3 right afterwards. The reset must wait until n2 has its vote back, since
+// n1 alone is no majority.
 func procedureDeadDisk(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
-	d.kill("n2")
+	d.loseDisk("n2")
 	w.awaitMore(5)
+	d.section("Replacing a dead disk").all()
 
-	g := d.section("Replacing a dead disk")
-	g.run("--without n2")
-	g.run("dcann cluster reset")
-	g.run("systemctl start")
-	if out := g.run("dcann cluster join"); !strings.Contains(out, "n2 is a member that votes") {
-		t.Errorf("the guide goes on before n2 votes:\n%s", out)
-	}
-	if out := g.run("--purge"); !strings.Contains(out, "deleted the old data in /var/lib/dcann/old-data-") {
-		t.Errorf("the old data of n2 were not kept until the purge:\n%s", out)
-	}
-	g.end()
+	g := d.section("Resetting a node").with("n2", "n3")
+	g.run("--without n3")
 	if logs := d.log("n1") + d.log("n3"); !strings.Contains(logs, "node n2 has lost its data") {
 		t.Error("neither n1 nor n3 has logged that n2 lost its data")
 	}
-
-	d.loseDisk("n3")
-	d.section("Replacing a dead disk").with("n2", "n3").all()
+	g.runThrough("systemctl start")
+	if out := g.run("--purge"); !strings.Contains(out, "deleted the old data in /var/lib/dcann/old-data-") {
+		t.Errorf("the old data of n3 were not kept until the purge:\n%s", out)
+	}
+	g.end()
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(w.end(), "n2", "n3")
 }
@@ -162,11 +156,10 @@ func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 
 	g := d.section("Replacing a dead disk").with("n2", "n0")
 	g.next("--without n0") // no node is left to ask
-	g.runThrough("systemctl start")
-	d.awaitUnready("founds no second registry", "n0")
-	d.start("n1")
-	d.start("n2")
 	g.all()
+	d.awaitUnready("founds no second registry", "n0")
+	d.start("n1", "n2")
+	d.awaitHealthy("n1", 3)
 	d.expectRecords(ids, "n0")
 }
 

@@ -29,12 +29,16 @@ var audiences = []audience{{
 	byName:   "config systemd-unit bench",
 	steps: `An operator runs a country's registry and accredits its organisations.
 
-1. Generate keys and configuration for three nodes. xa is a test country.
-  dcann cluster init --dir D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 \
-      --node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403
+These steps run three nodes on this machine. To deploy them on servers, see running.md in the manual.
 
-2. Start the nodes and check the cluster.
+1. Generate keys and configuration. xa is a test country. For a real one, use its code, and your own domain.
+  dcann cluster init --dir D --country xa --log-host registry.example --set manual-founding=true \
+      --node n1=127.0.0.1:7501,127.0.0.1:7401 --node n2=127.0.0.1:7502,127.0.0.1:7402 \
+      --node n3=127.0.0.1:7503,127.0.0.1:7403
+
+2. Start the nodes, bootstrap the registry (only once), and check the cluster.
   for n in n1 n2 n3; do dcann serve --config D/$n/node.yaml & done
+  dcann cluster found --config D/n1/node.yaml --retry 60s
   export DCANN_REGISTRY=http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403
   dcann health --retry 60s
   dcann cluster status --config D/n1/node.yaml
@@ -44,13 +48,14 @@ var audiences = []audience{{
   dcann org accredit --accreditation-key D/accreditation.pem "$org"
   dcann org status --accreditation-key D/accreditation.pem --status suspended --reason "lost data" "$org"
 
-4. Take a backup.
-  dcann backup --config D/n1/node.yaml --to xa.backup
+4. Take a backup. In a real country it is encrypted, and only D/backup-key.txt opens it.
+  dcann backup --config D/n1/node.yaml --to registry.backup
 
 5. Change a limit.
-  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
-  dcann policy submit --config D/n1/node.yaml xa-2.jwt
+  dcann policy next --key D/accreditation.pem --per-hour 20 --out policy-2.jwt
+  dcann policy submit --config D/n1/node.yaml policy-2.jwt
 
+If most nodes or their data are lost, delete nothing, and follow disaster.md in the manual.
 To start a production federation, see dcann country --help. To join one, see dcann zone --help.`,
 }, {
 	name: "providers", singular: "provider", title: "vault providers",
