@@ -136,7 +136,10 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 // An unknown member is reported as a typo in version 1 of the format. In a later version it calls for an upgrade.
 func TestMistypedQuestions(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{`{"v":1,"edge":[0]}`: `line 1: unknown member "edge"`, `{"v":2,"edge":[0]}`: "newer release"} {
+	for text, want := range map[string]string{
+		`{"v":1,"edge":[0]}`: `line 1: unknown member "edge"`,
+		`{"v":2,"edge":[0]}`: "newer release",
+	} {
 		checkSettings(t, "coalition", "class: Income\nquestions: "+privateFile(t, text)).expect(program.ExitUsage, want)
 	}
 }
