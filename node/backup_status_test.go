@@ -20,14 +20,14 @@ func TestStatusJudgesNewestBackup(t *testing.T) {
 		n1, n2              *peerrpc.BackupTimes // nil if the member does not report
 		last, warning, note string
 	}{
-		"one is recent":         {country: "fr", n1: aged(99 * time.Hour), n2: aged(30 * time.Hour), last: "n2"},
-		"one has none":          {country: "fr", n1: aged(time.Hour), n2: none, last: "n1"},
-		"all are old":           {country: "fr", n1: aged(31 * time.Hour), n2: aged(32 * time.Hour), last: "n1", warning: "over 30 hours"},
-		"one may be newer":      {country: "fr", n1: aged(31 * time.Hour), last: "n1", note: "not reported theirs: n2"},
-		"none":                  {country: "fr", n1: none, n2: none, note: "no backup is known: take one"},
-		"only changes":          {country: "fr", n1: &peerrpc.BackupTimes{Changes: now.Unix()}, n2: none, note: "no backup is known"},
-		"none in a test":        {country: "xa", n1: none, n2: none},
-		"an old one, in a test": {country: "xa", n1: none, n2: aged(31 * time.Hour), last: "n2", warning: "over 30 hours"},
+		"one is recent":    {country: "fr", n1: aged(99 * time.Hour), n2: aged(30 * time.Hour), last: "n2"},
+		"one has none":     {country: "fr", n1: aged(time.Hour), n2: none, last: "n1"},
+		"all are old":      {country: "fr", n1: aged(31 * time.Hour), n2: aged(32 * time.Hour), last: "n1", warning: "over 30 hours"},
+		"one may be newer": {country: "fr", n1: aged(31 * time.Hour), last: "n1", note: "not reported theirs: n2"},
+		"none":             {country: "fr", n1: none, n2: none, note: "no backup is known: take one"},
+		"only changes":     {country: "fr", n1: &peerrpc.BackupTimes{Changes: now.Unix()}, n2: none, note: "no backup is known"},
+		"none in a test":   {country: "xa", n1: none, n2: none},
+		"old in a test":    {country: "xa", n1: none, n2: aged(31 * time.Hour), last: "n2", warning: "over 30 hours"},
 	} {
 		o := wire.Overview{Country: tt.country, Nodes: []wire.NodeStatus{{Name: "n1"}, {Name: "n2"}}}
 		addBackups(&o, map[string]peerrpc.Profile{"n1": {Backups: tt.n1}, "n2": {Backups: tt.n2}}, now)

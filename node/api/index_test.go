@@ -43,7 +43,8 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 		} {
 			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() lookup.Voters { return c.voters } }})
 			page := f.get("/").body
-			if advice := regexp.MustCompile(`(?s)dcann cluster status.*(docs/\w+\.md)|$`).FindSubmatch(page)[1]; string(advice) != c.advice {
+			advice := regexp.MustCompile(`(?s)dcann cluster status.*(docs/\w+\.md)|$`).FindSubmatch(page)[1]
+			if string(advice) != c.advice {
 				t.Errorf("%+v: got a command and the page %q, want %q", c.voters, advice, c.advice)
 			}
 

@@ -120,8 +120,8 @@ type notYet string
 
 func (n notYet) Error() string { return string(n) }
 
-// procedureDeadDisk replaces the disk of n2, and resets n3 right afterwards. The reset must wait until n2 has its vote back, since
-// n1 alone is no majority.
+// procedureDeadDisk replaces the disk of n2, and resets n3 right afterwards. The reset must wait until n2 has its vote back,
+// since n1 alone is no majority.
 func procedureDeadDisk(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
