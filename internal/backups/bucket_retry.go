@@ -21,7 +21,7 @@ import (
 // How long a job waits for a bucket without --retry.
 const (
 	LongRetry  = 5 * time.Minute  // a full backup or a restore
-	shortRetry = 30 * time.Second // a job that runs each minute
+	ShortRetry = 30 * time.Second // a job that runs each minute
 	minRetry   = 2 * time.Second  // any other command; also the minimum for --retry
 )
 
@@ -33,7 +33,7 @@ const (
 
 // silenceLimit returns how long an attempt may stall without transferring a byte.
 func (b *bucket) silenceLimit() time.Duration {
-	return cmp.Or(b.env.Timeout, min(max(b.retryFor, shortRetry), time.Minute))
+	return cmp.Or(b.env.Timeout, min(max(b.retryFor, ShortRetry), time.Minute))
 }
 
 // isTransient reports whether the same request may succeed later. The service's error code takes precedence over the

@@ -17,9 +17,9 @@ import (
 type Catalog struct {
 	Backups []Backup     // the oldest first
 	Changes []ChangeFile // in the order of their ranges
+	Pieces  []Piece      // of gates' revocation journals, the oldest first
 
-	pieces    []piece // pieces of gates' revocation journals, oldest first
-	files     []File  // all files, including those of other servers
+	files     []File // all files, including those of other servers
 	locations []string
 }
 
@@ -53,7 +53,7 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 
 	c.Backups = parseBackups(c.files)
 	c.Changes = parseChanges(c.files)
-	c.pieces = parsePieces(c.files)
+	c.Pieces = ParsePieces(c.files)
 	return c, nil
 }
 
@@ -61,9 +61,9 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 // such a file, so it may be planted.
 func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.List(ctx, locations...)
-	isPlanted := func(f File) bool { return f.isInBucket() && !f.IsEncrypted() }
+	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 
-	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.pieces))
+	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.Pieces))
 	if planted := slices.DeleteFunc(all, func(f File) bool { return !isPlanted(f) }); len(planted) > 0 {
 		in.Say("WARNING: unencrypted files in a bucket are passed over, because no backup job writes them: %d, such as %s. "+
 			"If they are yours, copy them to a directory", len(planted), planted[0].Path())
@@ -71,7 +71,7 @@ func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catal
 
 	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isPlanted(b.File) })
 	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isPlanted(f.File) })
-	c.pieces = slices.DeleteFunc(c.pieces, func(p piece) bool { return isPlanted(p.File) })
+	c.Pieces = slices.DeleteFunc(c.Pieces, func(p Piece) bool { return isPlanted(p.File) })
 	return c, err
 }
 
@@ -82,7 +82,7 @@ func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 func (c Catalog) Of(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
 	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.Series, prefix) })
-	c.pieces = filterPieces(c.pieces, func(p piece) bool { return strings.HasPrefix(p.Owner, prefix) })
+	c.Pieces = FilterPieces(c.Pieces, func(p Piece) bool { return strings.HasPrefix(p.Owner, prefix) })
 	return c
 }
 
@@ -93,9 +93,9 @@ type Timeline struct {
 	First, Last time.Time
 	Files       int
 	Index, Term uint64 // the highest in a registry's files
+	HasData     bool   // it has a change file or a non-empty backup
 
-	hasData bool // it has a change file or a non-empty backup
-	deleted int  // how many of its files exist only as old object versions
+	deleted int // how many of its files exist only as old object versions
 }
 
 func (t Timeline) String() string {
@@ -124,7 +124,7 @@ func (t *Timeline) addFile(f File, made time.Time) {
 // Timelines returns the timelines in the order of their last files.
 func (c Catalog) Timelines() (all []Timeline) {
 	add := func(f File, id, series string, made time.Time) *Timeline {
-		owner := ownerOf(series)
+		owner := OwnerOf(series)
 		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
 		if i < 0 {
 			i = len(all)
@@ -140,18 +140,18 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t := add(b.File, b.Timeline, b.Series, b.Time)
 		t.Index = max(t.Index, b.Index)
 		if b.Condition != Empty {
-			t.hasData = true
+			t.HasData = true
 		}
 	}
 	for _, f := range c.Changes {
 		t := add(f.File, f.Timeline, f.Series, f.Time)
 		t.Index = max(t.Index, f.Last)
 		t.Term = max(t.Term, f.Term)
-		t.hasData = true
+		t.HasData = true
 	}
-	for _, p := range c.pieces { // a journal cannot be restored without a backup: see Choice.addJournals
+	for _, p := range c.Pieces { // a journal cannot be restored without a backup
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
-			add(p.File, p.Timeline, p.Owner, p.time)
+			add(p.File, p.Timeline, p.Owner, p.Time)
 		}
 	}
 
@@ -159,8 +159,8 @@ func (c Catalog) Timelines() (all []Timeline) {
 	return all
 }
 
-// ownerOf returns the owner of a series: the kind of server, and its country or organisation.
-func ownerOf(series string) string {
+// OwnerOf returns the owner of a series: the kind of server, and its country or organisation.
+func OwnerOf(series string) string {
 	parts := strings.SplitN(series, "-", 3)
 	return strings.Join(parts[:min(2, len(parts))], "-")
 }

@@ -24,7 +24,7 @@ type Choice struct {
 	PlanOnly    bool      // nothing will be restored
 	Print       func(Description) error
 
-	// Backup is the path or URL that PlanGate or PlanConnector has chosen.
+	// Backup is the path or URL that the plan of a gate or a connector has chosen.
 	Backup     string
 	candidates []Backup // the newest first
 }
@@ -43,7 +43,7 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
-			join(plan.Earlier))
+			JoinTimelines(plan.Earlier))
 	}
 	ch.sayWarnings(plan)
 	ch.candidates = plan.Backups
@@ -75,14 +75,14 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 	isGiven := func(f File) bool { return f.Size > 0 && sizes[f.Name] == f.Size }
 	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isGiven(b.File) })
 	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isGiven(f.File) })
-	c.pieces = slices.DeleteFunc(c.pieces, func(p piece) bool { return isGiven(p.File) })
+	c.Pieces = slices.DeleteFunc(c.Pieces, func(p Piece) bool { return isGiven(p.File) })
 	return c
 }
 
-// probe returns an error if a location cannot be listed within shortRetry, or within a shorter --retry.
+// probe returns an error if a location cannot be listed within ShortRetry, or within a shorter --retry.
 func (ch *Choice) probe(ctx context.Context, location string) error {
-	env := ch.WithDefaultRetry(shortRetry)
-	env.Retry = new(min(*env.Retry, shortRetry))
+	env := ch.WithDefaultRetry(ShortRetry)
+	env.Retry = new(min(*env.Retry, ShortRetry))
 	env.listLimit = max(*env.Retry, startupWait)
 	from, err := openStore(env, location, 0)
 	if err != nil {
@@ -105,7 +105,7 @@ func (ch *Choice) Open(ctx context.Context, location string) (*Reader, error) {
 // PlanConnector chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
 func (ch *Choice) PlanConnector(ctx context.Context, company registry.ID) error {
 	if ch.File != "" {
-		return ch.takeNamedFile()
+		return ch.TakeNamedFile()
 	}
 
 	plan, err := ch.Plan(ctx, SeriesOf("connector", company))
@@ -116,9 +116,9 @@ func (ch *Choice) PlanConnector(ctx context.Context, company registry.ID) error 
 	return ch.Print(plan.Outline(ch.Env, plan.Backups[0], time.Time{}))
 }
 
-// takeNamedFile uses the backup that the operator named, and rejects --timeline and --until. It is for
+// TakeNamedFile uses the backup that the operator named, and rejects --timeline and --until. It is for
 // servers without change files.
-func (ch *Choice) takeNamedFile() error {
+func (ch *Choice) TakeNamedFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
 		return Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
 	}
@@ -156,14 +156,15 @@ func (p Plan) Outline(env Env, b Backup, until time.Time) Outline {
 		o.RecoveryPoint = until.UTC()
 	}
 
-	warnOfOldVersions(env, files)
+	env.WarnOfOldVersions(files)
 	return o
 }
 
-func warnOfOldVersions(env Env, files []File) {
+// WarnOfOldVersions warns if a bucket has some of the files only as old versions.
+func (e Env) WarnOfOldVersions(files []File) {
 	replaced := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.version == "" })
 	if len(replaced) > 0 {
-		env.Say("WARNING: the restore reads the first versions of files that were later deleted or overwritten: %d, such as %s",
+		e.Say("WARNING: the restore reads the first versions of files that were later deleted or overwritten: %d, such as %s",
 			len(replaced), replaced[0].Path())
 	}
 }
@@ -183,7 +184,7 @@ func (o Outline) Lines() []string {
 // AdviseOlder adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *Choice) AdviseOlder(err error) error {
-	lacksKey := errors.Is(err, errNoKey) || errors.Is(err, errWrongKey)
+	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
 	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||
 		errors.Is(err, frames.ErrDamaged)
 	if !fileFailed || lacksKey || errors.Is(err, context.Canceled) {

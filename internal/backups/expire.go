@@ -39,7 +39,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
 	// Skip the small files in a bucket, where removing a week's worth takes minutes.
-	if len(removed) > 0 && !last.isInBucket() {
+	if len(removed) > 0 && !last.IsInBucket() {
 		removed = append(removed, j.expireSmallFiles(ctx, last)...)
 	}
 	return removed
@@ -67,7 +67,7 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 // expireSmallFiles removes the change files or the revocation journal pieces that the remaining backups do not need. It returns
 // the paths of any backups that it removes with them.
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
-	isGate := j.source.SaveJournal != nil
+	isGate := j.source.ExpiredPieces != nil
 	isRegistry := newest.Index > 0
 	if j.Keep == 0 || !isGate && !isRegistry {
 		return nil
@@ -82,7 +82,7 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 		return j.expireRegistryFiles(ctx, files, newest)
 	}
 
-	old := expiredPieces(parsePieces(files), parseBackups(files), newest)
+	old := j.source.ExpiredPieces(ParsePieces(files), parseBackups(files), newest)
 	if removed := j.remove(ctx, FilesOf(old)); len(removed) > 0 {
 		j.Say("removed the pieces of journals from before the oldest backup: %d", len(removed))
 	}

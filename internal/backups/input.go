@@ -112,7 +112,7 @@ func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 }
 
 // expectsEncrypted reports whether a file should be encrypted: in a bucket, or with --identity.
-func (in *Input) expectsEncrypted(f File) bool { return f.isInBucket() || len(in.KeyFiles) > 0 }
+func (in *Input) expectsEncrypted(f File) bool { return f.IsInBucket() || len(in.KeyFiles) > 0 }
 
 // warnOfPlainFile warns once about an unencrypted file where encrypted ones are expected. Anyone with write access to the
 // destination could have created it.
@@ -124,7 +124,7 @@ func (in *Input) warnOfPlainFile(f File) {
 		return
 	}
 
-	if f.isInBucket() {
+	if f.IsInBucket() {
 		in.Say("WARNING: %s is not encrypted, so no backup job has put it into the bucket: check who has", f.Path())
 		return
 	}

@@ -44,13 +44,11 @@ func (c Catalog) List() []Listed {
 		all = append(all, f.listed("changes", f.Time, f.Timeline))
 	}
 
-	for _, p := range lastPieces(c.pieces) {
-		all = append(all, p.listed("journal", p.time, p.Timeline))
+	for _, p := range LastPieces(c.Pieces) {
+		all = append(all, p.listed("journal", p.Time, p.Timeline))
 	}
-	for _, f := range c.files {
-		if journalName.MatchString(f.Name) && !f.special {
-			all = append(all, f.listed("journal", f.Modified, ""))
-		}
+	for _, f := range c.PlainJournals() {
+		all = append(all, f.listed("journal", f.Modified, ""))
 	}
 
 	slices.SortFunc(all, func(a, b Listed) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path, b.Path)) })

@@ -62,3 +62,13 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 		})
 	}
 }
+
+func TestTimelineSaysThatItIsDeleted(t *testing.T) {
+	deleted := Backup{File: File{version: "1"}}
+	for want, all := range map[bool][]Backup{true: {deleted}, false: {deleted, {}}} {
+		text := Catalog{Backups: all}.Timelines()[0].String()
+		if strings.Contains(text, "all deleted") != want {
+			t.Errorf("the timeline is %s: expected that it is called deleted: %t", text, want)
+		}
+	}
+}

@@ -57,7 +57,7 @@ func (c Catalog) Choose(target Target) (p Plan, err error) {
 func (p *Plan) takeTimeline(all []Timeline, id string) error {
 	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
 	if i < 0 {
-		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
+		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, JoinTimelines(all))
 	}
 	p.Timeline = all[i]
 	return nil
@@ -70,12 +70,12 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 		}
 	}
 
-	anyHasData := slices.ContainsFunc(all, func(t Timeline) bool { return t.hasData })
+	anyHasData := slices.ContainsFunc(all, func(t Timeline) bool { return t.HasData })
 	var candidates []Timeline
 	beganLater := false
 	for _, t := range all {
 		switch {
-		case anyHasData && !t.hasData:
+		case anyHasData && !t.HasData:
 			p.warn("the timeline %s is passed over, because its backups are empty", t)
 		case !until.IsZero() && t.First.After(until):
 			beganLater = true
@@ -114,10 +114,11 @@ const SideBySide = "two timelines ran side by side, as when a drill writes to pr
 
 // Ambiguous returns an error that asks the operator to choose a timeline.
 func Ambiguous(reason string, timelines []Timeline) error {
-	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, join(timelines))
+	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, JoinTimelines(timelines))
 }
 
-func join(timelines []Timeline) string {
+// JoinTimelines lists timelines in a message.
+func JoinTimelines(timelines []Timeline) string {
 	var texts []string
 	for _, t := range timelines {
 		texts = append(texts, t.String())
@@ -129,7 +130,7 @@ func join(timelines []Timeline) string {
 // servers' backups by time.
 func (p *Plan) chooseBackups(all []Backup, target Target) error {
 	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
-		return b.Timeline != p.Timeline.ID || ownerOf(b.Series) != p.Timeline.Owner
+		return b.Timeline != p.Timeline.ID || OwnerOf(b.Series) != p.Timeline.Owner
 	})
 	ceiling := p.indexAfter(own, target.Until)
 

@@ -48,7 +48,7 @@ func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
 
 // fetch returns the bytes of a file in a bucket, or nil.
 func fetch(ctx context.Context, f File) []byte {
-	if !f.isInBucket() {
+	if !f.IsInBucket() {
 		return nil
 	}
 

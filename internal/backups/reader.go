@@ -27,7 +27,8 @@ type Reader struct {
 // ErrDamaged means that an encrypted file failed authentication.
 var ErrDamaged = errors.New("the encrypted backup is damaged or cut off")
 
-var errWrongKey = errors.New("the key of --identity does not open this backup: " +
+// ErrWrongKey means that a file is encrypted to other keys.
+var ErrWrongKey = errors.New("the key of --identity does not open this backup: " +
 	"give the key of a recipient that it was encrypted to")
 
 // unreadableError means that a file's content could not be accessed. The file itself may be intact.
@@ -35,7 +36,8 @@ type unreadableError struct{ error }
 
 func (e unreadableError) Unwrap() error { return e.error }
 
-var errNoKey = Usagef("the backup is encrypted: give the file with its age key as --identity")
+// ErrNoKey means that a file is encrypted, and the operator has given no key.
+var ErrNoKey = Usagef("the backup is encrypted: give the file with its age key as --identity")
 
 // IsUnreadable reports whether err was caused by a key, a permission, a disk or the network. The file may be intact, so the
 // caller must not treat its data as lost.
@@ -90,7 +92,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 		return nil
 	}
 	if len(identities) == 0 {
-		return unreadableError{errNoKey}
+		return unreadableError{ErrNoKey}
 	}
 
 	var ciphertext io.Reader = buffered
@@ -100,7 +102,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 
 	plain, err := age.Decrypt(ciphertext, identities...)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
-		return unreadableError{errWrongKey}
+		return unreadableError{ErrWrongKey}
 	}
 	if err != nil {
 		return r.describe(err)

@@ -44,17 +44,6 @@ func RegistrySeries[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-const withoutFilesSuffix = "-without-files"
-
-// GateSeries returns the series of a gate. Backups without files have their own series, so that they
-// never expire a backup with files.
-func GateSeries(provider registry.ID, withFiles bool) string {
-	if withFiles {
-		return SeriesOf("gate", provider)
-	}
-	return SeriesOf("gate", provider) + withoutFilesSuffix
-}
-
 // HeaderSeries is the response header in which an organisation's server announces Result.Series, for Stream.Expected.
 const HeaderSeries = "Dcann-Backup-Series"
 
@@ -141,12 +130,12 @@ func parseBackups(files []File) (backups []Backup) {
 	return backups
 }
 
-// TimeOf returns the time in a backup's dated name, or the zero time.
-func TimeOf(name string) time.Time {
-	if found := parseBackups(filesNamed(name)); len(found) > 0 {
-		return found[0].Time
+// Named returns what a backup's dated name says, or the zero Backup for another name.
+func Named(name string) Backup {
+	if found := parseBackups(FilesNamed(name)); len(found) > 0 {
+		return found[0]
 	}
-	return time.Time{}
+	return Backup{}
 }
 
 // next names a new backup. If another backup is dated in the same second, it uses the next free second.

@@ -13,58 +13,31 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// An SMB share refuses writes through a descriptor that lacks the file's lock.
-func TestWritingDescriptorHasTheLock(t *testing.T) {
-	f, err := createPartial(t.TempDir(), "backup")
-	check(t, err)
-	defer f.discard()
-
-	if !isLocked(f.file.Name()) {
-		t.Error("another descriptor gets the lock: expected a refusal")
-	}
-	if err := tryLock(f.file); err != nil {
-		t.Errorf("the writing descriptor does not have the lock: %v", err)
-	}
-}
-
-// A backup removes another backup's partial file only if that is unlocked, and its writer is dead on this host or has been
-// idle for long on another.
+// A backup removes another backup's partial file only if that has been idle for long.
 func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
-	scope, err := lockScope(dir)
-	check(t, err)
-
-	// The end of a name with a process ID that does not exist. scope identifies this host, and 0123456789ab another.
-	const noProcess = "-999999999-1"
 
 	// A fast clock on this machine must not make the files seem idle.
 	clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, timeline: ownTimeline, offset: 400 * day}
 
 	for name, test := range map[string]struct {
-		writer        string // the end of the partial file's name, which identifies the host and process that write it
-		idle          time.Duration
-		locked, stays bool
+		idle  time.Duration
+		stays bool
 	}{
-		"killed here":                   {writer: scope + noProcess},
-		"about to be renamed":           {writer: fmt.Sprint(scope, "-", os.Getpid(), "-1"), stays: true},
-		"in another container":          {writer: scope + noProcess, locked: true, stays: true},
-		"running elsewhere":             {writer: "0123456789ab" + noProcess, idle: time.Hour, stays: true},
-		"killed elsewhere":              {writer: "0123456789ab" + noProcess, idle: day},
-		"paused elsewhere":              {writer: "0123456789ab" + noProcess, idle: day, locked: true, stays: true},
-		"running in an earlier release": {writer: "1", stays: true},
+		"running" + Partial + "1":                  {stays: true},
+		"waiting for its node" + Partial + "1":     {idle: 11 * time.Hour, stays: true},
+		"killed" + Partial + "1":                   {idle: 13 * time.Hour},
+		"of 0.21.0" + Partial + "0123456789ab-9-1": {idle: day},
+		"another program's file":                   {idle: day, stays: true},
 	} {
-		file, err := os.Create(filepath.Join(dir, name+Partial+test.writer))
-		check(t, err)
-		check(t, os.Chtimes(file.Name(), time.Time{}, time.Now().Add(-test.idle)))
-		if test.locked {
-			check(t, tryLock(file))
-		}
+		path := filepath.Join(dir, name)
+		check(t, os.WriteFile(path, nil, 0o600))
+		check(t, os.Chtimes(path, time.Time{}, time.Now().Add(-test.idle)))
 
 		clockAhead.mustBackUp(1)
-		if exists(file.Name()) != test.stays {
+		if exists(path) != test.stays {
 			t.Errorf("%s: the file exists: %t: expected %t", name, !test.stays, test.stays)
 		}
-		check(t, file.Close())
 	}
 }
 
@@ -154,7 +127,7 @@ func TestHungBackupDirDelaysOnlyBriefly(t *testing.T) {
 			t.Errorf("a start got %v after %s: expected an error after %s", err, time.Since(began), startupWait)
 		}
 
-		for retry, want := range map[time.Duration]time.Duration{LongRetry: shortRetry, 0: startupWait} {
+		for retry, want := range map[time.Duration]time.Duration{LongRetry: ShortRetry, 0: startupWait} {
 			var said strings.Builder
 			env := envWith(time.Now, &said).WithDefaultRetry(retry)
 			choice := Choice{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}

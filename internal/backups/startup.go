@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -81,7 +80,8 @@ func ListLocalNames(env Env, location string) []string {
 	return names
 }
 
-func filesNamed(names ...string) (files []File) {
+// FilesNamed returns files of which only the names are known.
+func FilesNamed(names ...string) (files []File) {
 	for _, name := range names {
 		files = append(files, File{Name: name})
 	}
@@ -99,11 +99,11 @@ func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
 		if own != "" && timeline == own && !runs.Excuses(made) {
-			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, ownerOf(series)+"-"), index})
+			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, OwnerOf(series)+"-"), index})
 		}
 	}
 
-	files := filesNamed(names...)
+	files := FilesNamed(names...)
 	for _, b := range parseBackups(files) {
 		add(b.File, b.Series, b.Timeline, b.Time, b.Index)
 	}
@@ -113,26 +113,11 @@ func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	return found
 }
 
-// LaterPiece returns the name of a piece with entries that a gate's journal lacks, or "". It also considers runs.Lacked.
-// It ignores other timelines, and the pieces that runs excuses or that are dated in the future.
-func LaterPiece(names []string, journal io.ReaderAt, origin JournalOrigin, runs *lastbackup.Runs) string {
-	pieces := filterPieces(parsePieces(append(filesNamed(names...), File{Name: runs.Lacked()})), func(p piece) bool {
-		return p.JournalOrigin == origin && !runs.Excuses(p.time) && !lastbackup.InFuture(p.time, time.Now())
-	})
-
-	slices.Reverse(pieces)
-	for _, p := range slices.CompactFunc(pieces, func(a, b piece) bool { return a.end == b.end }) {
-		if !p.end.isIn(journal) {
-			return p.Name
-		}
-	}
-	return ""
-}
-
-// LaterBackup is LaterPiece for a connector. The position of its runs is the Unix time of the last backup that its store knows.
+// LaterBackup returns a backup that a connector's store does not know, unless runs excuses it or it is dated in the future.
+// It also considers runs.Lacked. The position of the runs is the Unix time of the last backup that the store knows.
 func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 	last := runs.Last()
-	for _, b := range slices.Backward(parseBackups(append(filesNamed(names...), File{Name: runs.Lacked()}))) {
+	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.Lacked()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
 		if isLater && !runs.Excuses(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
 			return b, true

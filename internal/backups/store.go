@@ -85,7 +85,11 @@ func (f File) WithSubstitutes(others []File) File {
 // IsEncrypted reports whether the file's name marks it as encrypted.
 func (f File) IsEncrypted() bool { return strings.HasSuffix(f.Name, ".age") }
 
-func (f File) isInBucket() bool {
+// NeedsDownload reports whether the file is in a bucket, and is not prefetched.
+func (f File) NeedsDownload() bool { return f.IsInBucket() && f.content == nil }
+
+// IsInBucket reports whether the file is an object in a bucket.
+func (f File) IsInBucket() bool {
 	_, remote := f.store.(*bucket)
 	return remote
 }

@@ -59,3 +59,8 @@ func Counted(n int, one, several string) string {
 	}
 	return fmt.Sprintf("%d %s", n, several)
 }
+
+// ShellWord quotes s as one word of a shell command, on one line.
+func ShellWord(s string) string {
+	return "'" + strings.NewReplacer("'", `'\''`, "\n", `'$'\n''`, "\r", `'$'\r''`).Replace(s) + "'"
+}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -181,16 +180,9 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 			return f
 		}
 
-		// Both files are old, but a running backup still holds the lock of the second.
 		killed := file("a" + backups.Partial + "1")
 		written := file("b" + backups.Partial + "2")
-		for _, f := range []*os.File{killed, written} {
-			if err := os.Chtimes(f.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
-				t.Fatal(err)
-			}
-		}
-
-		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		if err := os.Chtimes(killed.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
 			t.Fatal(err)
 		}
 

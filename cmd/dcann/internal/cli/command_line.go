@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -20,7 +21,7 @@ func CommandLine(args []string) string {
 	line := "dcann"
 	for _, arg := range args {
 		if !plainArgument.MatchString(arg) {
-			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+			arg = text.ShellWord(arg)
 		}
 		line += " " + arg
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // Needs says what a server needs of its machine. All paths are absolute.
@@ -82,7 +83,7 @@ func Reads(flags *pflag.FlagSet) (paths []string) {
 
 // setUp says how to prepare a directory. Only the data directory changes its owner, if it exists.
 func (n Needs) setUp(dir string) string {
-	word := shellQuote(dir)
+	word := text.ShellWord(dir)
 	switch {
 	case isShared(dir):
 		return fmt.Sprintf("(%s is the system's: do not give it to %s. If that user cannot write there, name a directory below it)",
@@ -107,9 +108,4 @@ func belowRun(dir string) (string, bool) {
 
 func isTemporary(path string) bool {
 	return strings.HasPrefix(path+"/", "/tmp/") || strings.HasPrefix(path+"/", "/var/tmp/")
-}
-
-// shellQuote quotes text as one word of a shell command, on one line.
-func shellQuote(text string) string {
-	return "'" + strings.NewReplacer("'", `'\''`, "\n", `'$'\n''`, "\r", `'$'\r''`).Replace(text) + "'"
 }

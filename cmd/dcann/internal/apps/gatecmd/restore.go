@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/admin"
+	"github.com/dcann/dcann/apps/gate/gatebackups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
@@ -39,7 +40,7 @@ type restoreOptions struct {
 	noChanges bool
 	accepted  time.Time
 
-	plan *backups.GatePlan
+	plan *gatebackups.Plan
 }
 
 func newRestoreCommand(a *program.Session) *cobra.Command {
@@ -82,7 +83,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
 		"another gate's journal, or a copy from dcann backup list; can be repeated")
-	c.Flags().String(backups.AcceptFlag, "",
+	c.Flags().String(gatebackups.AcceptFlag, "",
 		"keep grants working if the journal copies reach this `time`; later revocations are lost")
 	c.Flags().BoolVar(&o.noChanges, "no-changes", false, "restore the named backup without looking for copies of journals")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
@@ -102,8 +103,9 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	data := o.settings.Service.Data
 	stores := &o.role.stores
-	o.plan, err = o.PlanGate(ctx, backups.GateOptions{Provider: providerIn(o.settings), Replay: o.replay, Accepted: o.accepted,
-		Served: servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, Rehearsing: o.Rehearsing,
+	o.plan, err = gatebackups.NewPlan(ctx, &o.Choice, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
+		Accepted: o.accepted,
+		Served:   servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, Rehearsing: o.Rehearsing,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
 	defer o.plan.Close()
 	if err != nil || o.PlanOnly {
@@ -128,7 +130,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
 				o.Backup = "" // it is intact, so the error must not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
-					o.plan.Alternative, err, backups.SettingsAdvice)
+					o.plan.Alternative, err, gatebackups.SettingsAdvice)
 			}
 			return found, nil
 		})
@@ -155,7 +157,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 func servedTimelines(journals []string) (served []string) {
 	for _, path := range journals {
 		origin := admin.ReadOrigin(path)
-		if id, err := backups.ReadJournalID(path); err == nil && id == origin.Journal {
+		if id, err := gatebackups.ReadJournalID(path); err == nil && id == origin.Journal {
 			served = append(served, origin.Timeline)
 		}
 	}
@@ -179,7 +181,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	withoutJournals := *o
-	withoutJournals.plan = new(backups.GatePlan)
+	withoutJournals.plan = new(gatebackups.Plan)
 	done, err := withoutJournals.restore(ctx, backup, new(storeSettings), dir)
 	if err != nil {
 		return backup.Cause(err)
@@ -202,7 +204,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	if err := o.Locate(s.Backups, args); err != nil {
 		return err
 	}
-	o.accepted, err = backupflags.TimeFlag(c, backups.AcceptFlag)
+	o.accepted, err = backupflags.TimeFlag(c, gatebackups.AcceptFlag)
 	if err != nil {
 		return err
 	}
@@ -316,7 +318,7 @@ func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.Rec
 
 	for _, j := range done.Journals() {
 		point := backups.RecoveryPoint{Of: "the journal " + j.ID, MaxAge: backups.MaxIncrementalAge}
-		i := slices.IndexFunc(o.plan.Copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+		i := slices.IndexFunc(o.plan.Copies, func(c gatebackups.JournalCopy) bool { return c.ID == j.ID })
 
 		switch {
 		case j.State == gate.JournalMissing || j.State == gate.JournalShort:
@@ -331,13 +333,13 @@ func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.Rec
 
 // explainPause names each journal for which a restore has paused the grants, and says how to avoid the pause.
 func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
-	var unaccepted []backups.JournalCopy
+	var unaccepted []gatebackups.JournalCopy
 	missing := len(done.Journals()) == 0
 	for _, j := range done.Journals() {
 		switch j.State {
 		case gate.JournalCopy:
 			copies := o.plan.AllCopies()
-			i := slices.IndexFunc(copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+			i := slices.IndexFunc(copies, func(c gatebackups.JournalCopy) bool { return c.ID == j.ID })
 			if i >= 0 {
 				unaccepted = append(unaccepted, copies[i])
 			}
@@ -351,8 +353,8 @@ func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	}
 
 	remedy := "each gate's journal as --replay"
-	if oldest := backups.OldestTime(unaccepted); !missing && !oldest.IsZero() {
-		remedy = "--" + backups.AcceptFlag + " " + oldest.Format(time.RFC3339)
+	if oldest := gatebackups.OldestTime(unaccepted); !missing && !oldest.IsZero() {
+		remedy = "--" + gatebackups.AcceptFlag + " " + oldest.Format(time.RFC3339)
 	} else if o.File != "" {
 		remedy += ", or with the directory or bucket of the backups in place of the file"
 	}

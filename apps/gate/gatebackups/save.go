@@ -1,4 +1,4 @@
-package backups
+package gatebackups
 
 import (
 	"context"
@@ -8,9 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -23,10 +24,10 @@ const wholeEvery = 26 * time.Hour
 // JournalSource is a gate's journal.
 type JournalSource struct {
 	File    *os.File
-	Origin  JournalOrigin
+	Origin  backups.JournalOrigin
 	Country registry.Country // of the provider
 
-	// Compare is Source.Compare. It is nil while the gate is stopped.
+	// Compare is backups.Source.Compare. It is nil while the gate is stopped.
 	Compare func(path string) error
 
 	// Stopped means that the gate is not responding. A piece is then stored only if the journal has grown. Otherwise a
@@ -44,149 +45,153 @@ type JournalSource struct {
 // ErrUnknownJournal is returned for a Stopped or Incomplete journal that has no earlier copy in its timeline.
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
+// saver is one run of SaveJournal.
+type saver struct {
+	*backups.Output
+	to backups.Destination
+}
+
 // SaveJournal stores the part of a journal that is not yet at the destination. It returns the path of the new piece,
 // if any.
-func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, error) {
-	retry := shortRetry
+func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource) (string, error) {
+	retry := backups.ShortRetry
 	if from.Whole { // it belongs to a full backup
-		retry = LongRetry
+		retry = backups.LongRetry
 	}
-	j, err := o.newJob(Source{Compare: from.Compare}, retry)
+	to, err := output.OpenDestination(backups.Source{Compare: from.Compare}, from.Country, retry)
 	if err != nil {
 		return "", err
 	}
-	defer j.store.close()
-	if err := j.checkEncryption(from.Country); err != nil {
-		return "", err
-	}
+	defer to.Close()
 
-	stored, err := j.recentPieces(ctx, from.Origin)
+	s := saver{output, to}
+	stored, err := s.recentPieces(ctx, from.Origin)
 	if err != nil {
 		return "", err
 	}
-	_ = j.compare(FilesOf(stored)) // a gate that is held or unavailable may still have new revocations
+	_ = to.Compare(backups.FilesOf(stored)) // a gate that is held or unavailable may still have new revocations
 
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
 		return "", ErrUnknownJournal
 	}
-	if err := j.warnOfRollback(ctx, from, stored); err != nil {
+	if err := s.warnOfRollback(ctx, from, stored); err != nil {
 		return "", err
 	}
 
-	next, err := j.nextPiece(from, stored)
+	next, err := s.nextPiece(from, stored)
 	if err != nil {
 		return "", err
 	}
-	if onlyGrowth && next.end == next.previous {
+	if onlyGrowth && next.End == next.Previous {
 		return "", nil
 	}
-	return j.putPiece(ctx, next, from.File, stored)
+	return s.putPiece(ctx, next, from.File, stored)
 }
 
 // recentPieces lists only a journal's last whole copy and the pieces after it, so the number of requests does not grow with
 // the retention period. If origin has no timeline, it uses the timeline of the last whole copy.
-func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, error) {
-	wholes, err := j.store.list(ctx, wholePrefix(origin.Journal), "")
+func (s saver) recentPieces(ctx context.Context, origin backups.JournalOrigin) ([]piece, error) {
+	wholes, err := s.to.List(ctx, backups.WholePrefix(origin.Journal), "")
 	if err != nil {
 		return nil, err
 	}
-	now := j.Now()
-	own := filterPieces(parsePieces(wholes), func(p piece) bool {
-		return !p.time.After(now) && (origin.Timeline == "" || p.JournalOrigin == origin)
+	now := s.Now()
+	own := backups.FilterPieces(backups.ParsePieces(wholes), func(p piece) bool {
+		return !p.Time.After(now) && (origin.Timeline == "" || p.JournalOrigin == origin)
 	})
 	if len(own) == 0 {
 		return nil, nil
 	}
 
 	base := own[len(own)-1]
-	after := piece{JournalOrigin: base.JournalOrigin, time: base.time}.datedPrefix()
-	files, err := j.store.list(ctx, strings.TrimSuffix(after, base.time.Format(timeLayout)), after)
-	later := filterPieces(parsePieces(files), func(p piece) bool { return p.JournalOrigin == base.JournalOrigin })
+	first := piece{JournalOrigin: base.JournalOrigin, Time: base.Time}
+	files, err := s.to.List(ctx, first.Prefix(), first.DatedPrefix())
+	later := backups.FilterPieces(backups.ParsePieces(files), func(p piece) bool { return p.JournalOrigin == base.JournalOrigin })
 	return append([]piece{base}, later...), err
 }
 
 // nextPiece describes the next piece to store. It continues the furthest stored piece that a restore can reach
 // and that still matches the journal.
-func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
-	next := piece{JournalOrigin: from.Origin, time: j.Now()} // the time is taken before the size
+func (s saver) nextPiece(from JournalSource, stored []piece) (piece, error) {
+	next := piece{JournalOrigin: from.Origin, Time: s.Now()} // the time is taken before the size
 	if from.Incomplete {
-		next.time = stored[len(stored)-1].time
+		next.Time = stored[len(stored)-1].Time
 	}
 
 	info, err := from.File.Stat()
 	if err != nil {
 		return piece{}, err
 	}
-	next.end, err = positionAt(from.File, info.Size())
+	next.End, err = positionAt(from.File, info.Size())
 	if err != nil {
 		return piece{}, fmt.Errorf("cannot read the journal: %w", err)
 	}
 
 	for _, p := range linkPieces(stored).pieces {
-		further := next.previous.offset < p.end.offset && p.end.offset <= next.end.offset
-		if further && p.end.isIn(from.File) {
-			next.previous = p.end
+		further := next.Previous.Offset < p.End.Offset && p.End.Offset <= next.End.Offset
+		if further && isIn(p.End, from.File) {
+			next.Previous = p.End
 		}
 	}
 	if len(stored) > 0 {
-		j.warnOfGap(stored[len(stored)-1], next, from.File)
+		s.warnOfGap(stored[len(stored)-1], next, from.File)
 	}
 
-	next.whole = from.Whole || next.previous.offset == 0 || next.time.Sub(stored[0].time) > wholeEvery
+	next.Whole = from.Whole || next.Previous.Offset == 0 || next.Time.Sub(stored[0].Time) > wholeEvery
 	return next, nil
 }
 
 // warnOfRollback warns if the journal no longer matches its last piece. If the rollback started a new timeline, that piece
 // is in the previous one.
-func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
+func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
 	if len(stored) == 0 {
-		stored, err = j.recentPieces(ctx, JournalOrigin{Journal: from.Origin.Journal})
+		stored, err = s.recentPieces(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})
 	}
 	if err != nil || len(stored) == 0 {
 		return err
 	}
 
-	if last := stored[len(stored)-1]; !last.end.isIn(from.File) {
-		j.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
+	if last := stored[len(stored)-1]; !isIn(last.End, from.File) {
+		s.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
 			"rolled back. If the database was too, revoked grants may work now: back up with --stale --to FILE, stop the gate, "+
-			"and restore it with --replay %s", from.File.Name(), shellQuote(last.Path()))
+			"and restore it with --replay %s", from.File.Name(), text.ShellWord(last.Path()))
 	}
 	return nil
 }
 
-func (j job) warnOfGap(last, next piece, journal *os.File) {
-	if next.previous.offset < last.end.offset && last.end.isIn(journal) {
-		j.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", j.Dir)
+func (s saver) warnOfGap(last, next piece, journal *os.File) {
+	if next.Previous.Offset < last.End.Offset && isIn(last.End, journal) {
+		s.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", s.Dir)
 	}
 }
 
-func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored []piece) (string, error) {
+func (s saver) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored []piece) (string, error) {
 	copyTo := func(w io.Writer) error {
-		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.end.offset-p.length(), p.length()), p.length()); err != nil {
+		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.End.Offset-p.Length(), p.Length()), p.Length()); err != nil {
 			return fmt.Errorf("cannot read the journal: %w", err)
 		}
 		return nil
 	}
 
 	// Encrypt once just to measure the size: the name contains it, and a bucket needs the name in advance.
-	trial := newEncoder(io.Discard, j.encryptTo)
-	if err := trial.finish(copyTo(trial)); err != nil {
+	size, err := s.to.Measure(copyTo)
+	if err != nil {
 		return "", err
 	}
-	p.Size = trial.size()
+	p.Size = size
 
-	name := p.newName(j.encrypted())
+	name := p.NewName(s.to.IsEncrypted())
 	if i := slices.IndexFunc(stored, func(other piece) bool { return other.Name == name }); i >= 0 {
-		if stored[i].damaged {
+		if stored[i].Damaged {
 			return "", fmt.Errorf("%s was truncated within a second: check its disk, and run the command again", stored[i].Path())
 		}
 		return "", nil
 	}
 
-	err := j.put(ctx, "changes", name, copyTo)
+	path, err := s.to.Put(ctx, name, copyTo)
 	if anotherRunWasFaster := errors.Is(err, fs.ErrExist); err != nil && !anotherRunWasFaster {
 		return "", err
 	}
-	return j.store.path(name), nil
+	return path, nil
 }

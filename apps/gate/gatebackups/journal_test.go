@@ -1,7 +1,11 @@
-package backups
+package gatebackups
 
 import (
+	"fmt"
 	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,81 +15,121 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/s3"
+	"github.com/dcann/dcann/internal/text"
 )
 
 var (
-	firstGate  = JournalOrigin{Journal: "first", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
-	secondGate = JournalOrigin{Journal: "second", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
-	laterGate  = JournalOrigin{Journal: "later", Owner: "gate-a", Timeline: "bbbbbbbbbbbb"}
+	firstGate  = backups.JournalOrigin{Journal: "first", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
+	secondGate = backups.JournalOrigin{Journal: "second", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
+	laterGate  = backups.JournalOrigin{Journal: "later", Owner: "gate-a", Timeline: "bbbbbbbbbbbb"}
 )
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newIdentity(t *testing.T) *age.X25519Identity {
+	//lint:ignore SA1019 X25519 keys are supported
+	identity, err := age.GenerateX25519Identity()
+	check(t, err)
+	return identity
+}
+
+func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
+	return func() ([]age.Recipient, error) { return []age.Recipient{identity.Recipient()}, nil }
+}
+
+// sourceOf returns a fake gate that sends a backup.
+func sourceOf(gate backups.JournalOrigin) backups.Source {
+	result := backups.Result{Series: gate.Owner, Timeline: lastbackup.Timeline{ID: gate.Timeline}}
+	stream := backups.Stream{Closer: io.NopCloser(nil), Expected: result}
+	stream.Copy = func(w io.Writer) (backups.Result, error) {
+		_, err := io.WriteString(w, "rows")
+		return result, err
+	}
+
+	return backups.Source{
+		Open:          func() (backups.Stream, error) { return stream, nil },
+		Report:        func() error { return nil },
+		ExpiredPieces: ExpiredPieces,
+	}
+}
 
 // journalFixture backs up journals whose entries are single digits. Each step takes a minute.
 type journalFixture struct {
 	t      *testing.T
 	now    time.Time
 	said   strings.Builder
-	output Output
-	choice Choice
+	output backups.Output
+	choice backups.Choice
 	replay []string
 }
 
 func newJournalFixture(t *testing.T) *journalFixture {
 	identity := newIdentity(t)
 	f := &journalFixture{t: t, now: time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)}
-	env := envWith(func() time.Time { return f.now }, &f.said)
-	f.output = Output{Env: env, Dir: t.TempDir(), Recipients: encryptTo(identity)}
-	f.choice = Choice{Input: &Input{Env: env, keys: []age.Identity{identity}}, Print: func(Description) error { return nil }}
+	env := backups.Env{Now: func() time.Time { return f.now }, Say: log.New(&f.said, "", 0).Printf}
+	f.output = backups.Output{Env: env, Dir: t.TempDir(), Recipients: encryptTo(identity)}
+	readKey := func(string) ([]age.Identity, error) { return []age.Identity{identity}, nil }
+	input := &backups.Input{Env: env, KeyFiles: []string{"key"}, ReadKeyFile: readKey}
+	f.choice = backups.Choice{Input: input, Print: func(backups.Description) error { return nil }}
 	t.Cleanup(f.choice.Close)
 	return f
 }
 
-func (f *journalFixture) journal(of JournalOrigin, entries string) *os.File {
-	file, err := os.Open(fileWith(f.t, "dcann-revocations 1 "+of.Journal+"\n"+entries))
+func (f *journalFixture) journal(of backups.JournalOrigin, entries string) *os.File {
+	path := filepath.Join(f.t.TempDir(), "file")
+	check(f.t, os.WriteFile(path, []byte("dcann-revocations 1 "+of.Journal+"\n"+entries), 0o600))
+	file, err := os.Open(path)
 	check(f.t, err)
 	f.t.Cleanup(func() { _ = file.Close() })
 	return file
 }
 
 // copy returns the path of the new piece.
-func (f *journalFixture) copy(of JournalOrigin, entries string) string {
+func (f *journalFixture) copy(of backups.JournalOrigin, entries string) string {
 	return f.save(JournalSource{Origin: of}, entries)
 }
 
 func (f *journalFixture) save(from JournalSource, entries string) string {
 	f.now = f.now.Add(time.Minute)
 	from.File = f.journal(from.Origin, entries)
-	path, err := f.output.SaveJournal(f.t.Context(), from)
+	path, err := SaveJournal(f.t.Context(), &f.output, from)
 	check(f.t, err)
 	return path
 }
 
 // backUp returns the path of the whole journal beside the backup.
-func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) {
+func (f *journalFixture) backUp(of backups.JournalOrigin, entries string) (path string) {
 	f.now = f.now.Add(time.Minute)
-	result := Result{Series: of.Owner, Timeline: lastbackup.Timeline{ID: of.Timeline}}
 	whole := JournalSource{File: f.journal(of, entries), Origin: of, Whole: true}
 
-	from := sourceWith(result, writeRows)
-	from.Report = func() error { return nil }
+	from := sourceOf(of)
 	from.SaveJournal = func() (err error) {
-		path, err = f.output.SaveJournal(f.t.Context(), whole)
+		path, err = SaveJournal(f.t.Context(), &f.output, whole)
 		return err
 	}
-	check(f.t, save(f.output, from))
+	_, err := f.output.Save(f.t.Context(), from)
+	check(f.t, err)
 	return path
 }
 
-func (f *journalFixture) plan(gate GateOptions) (*GatePlan, error) {
+func (f *journalFixture) plan(gate Options) (*Plan, error) {
 	f.choice.Destination = f.output.Dir
-	plan, err := f.choice.PlanGate(f.t.Context(), gate)
+	plan, err := NewPlan(f.t.Context(), &f.choice, gate)
 	f.t.Cleanup(plan.Close)
 	return plan, err
 }
 
 // restore returns "ID MINUTE ENTRIES" for each journal that a restore reads from the destination.
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
-	gate := GateOptions{Provider: "a", Replay: slices.Clone(f.replay)}
+	gate := Options{Provider: "a", Replay: slices.Clone(f.replay)}
 	for _, journal := range live {
 		gate.Replay = append(gate.Replay, journal.Name())
 	}
@@ -95,7 +139,7 @@ func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
 	}
 
 	for _, c := range plan.Copies {
-		for _, version := range f.choice.openCopy(f.t.Context(), c) {
+		for _, version := range openCopy(f.t.Context(), f.choice.Input, c) {
 			text, err := io.ReadAll(version)
 			check(f.t, err)
 			entries := strings.TrimPrefix(string(text), "dcann-revocations 1 "+c.ID+"\n")
@@ -133,7 +177,7 @@ func TestJournalPiecesHoldOnlyGrowth(t *testing.T) {
 	f.backUp(firstGate, old)
 	stored, err := os.ReadFile(f.copy(firstGate, old+"2"))
 	check(t, err)
-	if len(stored) > 300 || !IsAge(stored) {
+	if len(stored) > 300 || !backups.IsAge(stored) {
 		t.Errorf("the piece is %q: expected one encrypted entry", stored)
 	}
 
@@ -238,12 +282,12 @@ func TestJournalOfStoppedGate(t *testing.T) {
 func TestJournalsOfOtherTimelines(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
-	f.backUp(JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
+	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
 
 	// A timeline without a backup may be a drill's or a restored gate's. Only its live journal spares the choice.
 	later := f.copy(laterGate, "2")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa to leave out")
-	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + shellQuote(later))
+	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + text.ShellWord(later))
 	_, err := f.restore(f.journal(laterGate, "2"))
 	check(t, err)
 
@@ -328,7 +372,7 @@ func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
 	behind := firstGate
 	behind.Timeline = laterGate.Timeline
 	f.backUp(behind, "13")
-	f.expectWarning("--replay " + shellQuote(lost))
+	f.expectWarning("--replay " + text.ShellWord(lost))
 
 	f.replay = []string{lost}
 	f.choice.Timeline = behind.Timeline
@@ -350,24 +394,27 @@ func TestRetiredJournalNeedsNoKey(t *testing.T) {
 	f.expectWarning("left out")
 }
 
-func TestTimelineSaysThatItIsDeleted(t *testing.T) {
-	deleted := Backup{File: File{version: "1"}}
-	for want, all := range map[bool][]Backup{true: {deleted}, false: {deleted, {}}} {
-		text := Catalog{Backups: all}.Timelines()[0].String()
-		if strings.Contains(text, "all deleted") != want {
-			t.Errorf("the timeline is %s: expected that it is called deleted: %t", text, want)
-		}
-	}
-}
-
 func TestEncryptedPieceInBucketComesFirst(t *testing.T) {
-	end := position{offset: 10}
-	encrypted := piece{File: File{Name: "a.journal.age", store: new(bucket)}, whole: true, end: end}
-	plain := piece{File: File{Name: "b.journal", store: new(bucket)}, whole: true, end: end}
+	whole := piece{JournalOrigin: firstGate, Whole: true, End: position{Offset: 10}}
+	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		const version = "<Version><Key>%s</Key><IsLatest>true</IsLatest></Version>"
+		fmt.Fprintf(w, "<ListVersionsResult>"+version+version+"</ListVersionsResult>", whole.NewName(false), whole.NewName(true))
+	}))
+	defer bucket.Close()
 
-	for _, pieces := range [][]piece{{encrypted, plain}, {plain, encrypted}} {
-		if got := linkPieces(pieces).ending[end]; got.Name != encrypted.Name {
-			t.Errorf("a restore reads %s: expected %s", got.Name, encrypted.Name)
+	f := newJournalFixture(t)
+	keys := filepath.Join(t.TempDir(), "credentials")
+	check(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id = key\naws_secret_access_key = only-for-this-test\n"), 0o600))
+	f.choice.Bucket = s3.Options{Endpoint: bucket.URL, Region: "auto", SingleTry: true, CredentialsFile: keys}
+	catalog, err := f.choice.List(t.Context(), "s3://backups")
+	if err != nil || len(catalog.Pieces) != 2 {
+		t.Fatalf("the bucket has the pieces %v, %v: expected two", catalog.Pieces, err)
+	}
+
+	for range 2 {
+		slices.Reverse(catalog.Pieces)
+		if got := linkPieces(catalog.Pieces).ending[whole.End]; !got.IsEncrypted() {
+			t.Errorf("a restore reads %q: expected the encrypted piece", got.Name)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package backups
+package gatebackups
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
@@ -35,27 +36,27 @@ type branch struct {
 
 // Copies returns the stored journals that have entries missing from the live files. It uses only the names of
 // the pieces.
-func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
+func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 	groups := byJournal(js.pieces)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		c := JournalCopy{ID: id}
 		tree := linkPieces(groups[id])
 		for _, p := range tree.pieces {
-			if !lastbackup.InFuture(p.time, now) {
-				c.Time = p.time
+			if !lastbackup.InFuture(p.Time, now) {
+				c.Time = p.Time
 			}
 		}
-		for _, tip := range tipsOf(tree.pieces) {
-			if tip.skipped || js.isLive(tip) {
+		for _, tip := range backups.TipsOf(tree.pieces) {
+			if slices.Contains(js.skipped, tip.Path()) || js.isLive(tip) {
 				continue
 			}
-			pieces := slices.Collect(tree.before(tip.end))
+			pieces := slices.Collect(tree.before(tip.End))
 			slices.Reverse(pieces)
 			c.branches = append(c.branches, branch{pieces, tip})
 		}
 
-		c.cutOff = filterPieces(tipsOf(groups[id]), func(p piece) bool {
-			_, reached := tree.ending[p.end]
+		c.cutOff = backups.FilterPieces(backups.TipsOf(groups[id]), func(p piece) bool {
+			_, reached := tree.ending[p.End]
 			return !reached && !js.isLive(p)
 		})
 		if len(c.branches)+len(c.cutOff) > 0 {
@@ -66,18 +67,18 @@ func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
 }
 
 // sayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
-func (c JournalCopy) sayWarnings(env Env) {
+func (c JournalCopy) sayWarnings(env backups.Env) {
 	for _, p := range c.cutOff {
 		env.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
-			"look for another copy of the backups", c.ID, p.time.Format(time.RFC3339))
+			"look for another copy of the backups", c.ID, p.Time.Format(time.RFC3339))
 	}
 
 	for _, b := range c.branches {
-		if b.tip.time.Before(c.Time) {
+		if b.tip.Time.Before(c.Time) {
 			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
-				"the entries between %s and that rollback are lost", c.ID, b.tip.time.Format(time.RFC3339))
+				"the entries between %s and that rollback are lost", c.ID, b.tip.Time.Format(time.RFC3339))
 		}
-		warnOfOldVersions(env, FilesOf(b.pieces))
+		env.WarnOfOldVersions(backups.FilesOf(b.pieces))
 	}
 }
 
@@ -86,7 +87,7 @@ func (c JournalCopy) sayWarnings(env Env) {
 // An unreadable piece is an error, with two exceptions. One is a piece whose bytes are also in other pieces. The other is a
 // piece that the given key does not open, on a branch that ended long before the backup. Such a branch never expires, so it
 // can outlive its key.
-func (js Journals) Verify(ctx context.Context, in *Input) error {
+func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadablePiece
 	for {
@@ -98,18 +99,17 @@ func (js Journals) Verify(ctx context.Context, in *Input) error {
 		failed, err := js.verifyPieces(ctx, in, b.pieces, checked)
 		switch {
 		case err == nil:
-		case ctx.Err() != nil || !IsUnreadable(err):
+		case ctx.Err() != nil || !backups.IsUnreadable(err):
 			return err
 		case len(js.detour(failed)) > 0:
 			in.Say("WARNING: trying other pieces in place of %v", err)
 			bypassed = append(bypassed, unreadablePiece{failed, err})
-			js.replace(failed.withoutContent())
-		case errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-retiredAfter)):
+			js.replace(withoutContent(failed))
+		case errors.Is(err, backups.ErrWrongKey) && b.tip.Time.Before(js.backupTime.Add(-retiredAfter)):
 			in.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
-				b.tip.Journal, b.tip.time.Format(time.RFC3339), err)
-			b.tip.skipped = true
-			js.replace(b.tip)
-		case errors.Is(err, errWrongKey) || errors.Is(err, errNoKey):
+				b.tip.Journal, b.tip.Time.Format(time.RFC3339), err)
+			js.skipped = append(js.skipped, b.tip.Path())
+		case errors.Is(err, backups.ErrWrongKey) || errors.Is(err, backups.ErrNoKey):
 			return err
 		default:
 			return fmt.Errorf("%w. If this piece stays unreadable, copy all other files to a directory, and restore from there: "+
@@ -133,26 +133,27 @@ type unreadablePiece struct {
 }
 
 // withoutContent returns an empty piece that records only the journal's position at p's time.
-func (p piece) withoutContent() piece {
-	p.whole = false
-	p.previous = p.end
+func withoutContent(p piece) piece {
+	p.Whole = false
+	p.Previous = p.End
 	return p
 }
 
 // detour returns the files that a restore would read if p were missing. It returns nil if the restore would then lose any
 // bytes.
-func (js Journals) detour(p piece) (files []File) {
-	others := filterPieces(js.pieces, func(other piece) bool { return other.Journal == p.Journal && other.Path() != p.Path() })
+func (js *journals) detour(p piece) (files []backups.File) {
+	isSibling := func(other piece) bool { return other.Journal == p.Journal && other.Path() != p.Path() }
+	others := backups.FilterPieces(js.pieces, isSibling)
 	without := linkPieces(others)
 	all := append(others, p)
-	slices.SortStableFunc(all, comparePieces)
+	slices.SortStableFunc(all, backups.ComparePieces)
 	with := linkPieces(all)
 
-	for _, tip := range tipsOf(with.pieces) {
-		if _, reached := without.ending[tip.end]; !reached {
+	for _, tip := range backups.TipsOf(with.pieces) {
+		if _, reached := without.ending[tip.End]; !reached {
 			return nil
 		}
-		for other := range without.before(tip.end) {
+		for other := range without.before(tip.End) {
 			files = append(files, other.File)
 		}
 	}
@@ -160,10 +161,10 @@ func (js Journals) detour(p piece) (files []File) {
 }
 
 // uncheckedBranch returns a branch of Copies, with only the pieces whose paths are not in checked.
-func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
+func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
 	for _, c := range js.Copies(now) {
 		for _, b := range c.branches {
-			b.pieces = filterPieces(b.pieces, func(p piece) bool { return !checked[p.Path()] })
+			b.pieces = backups.FilterPieces(b.pieces, func(p piece) bool { return !checked[p.Path()] })
 			if len(b.pieces) > 0 {
 				return b, true
 			}
@@ -173,24 +174,24 @@ func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ br
 }
 
 // verifyPieces reads pieces, and marks damaged ones. It stops at the first unreadable piece, and returns it.
-func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
+func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, pieces []piece, checked map[string]bool) (piece, error) {
 	if err := in.ReadKeys(); err != nil {
 		return piece{}, err
 	}
 
-	for i, f := range Prefetch(ctx, FilesOf(pieces)) {
+	for i, f := range backups.Prefetch(ctx, backups.FilesOf(pieces)) {
 		p := pieces[i]
-		if f.isInBucket() && f.content == nil { // not prefetched, so the object may be corrupt
+		if f.NeedsDownload() { // not prefetched, so the object may be corrupt
 			f = f.WithSubstitutes(js.detour(p))
 		}
 
-		err := in.copyPiece(ctx, io.Discard, f, p.length())
-		if IsUnreadable(err) {
+		err := copyPiece(ctx, in, io.Discard, f, p.Length())
+		if backups.IsUnreadable(err) {
 			return p, err
 		}
 		if err != nil {
 			in.Say("WARNING: %v", err)
-			p.damaged = true
+			p.Damaged = true
 			js.replace(p)
 		}
 		checked[f.Path()] = true
@@ -199,7 +200,7 @@ func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, 
 }
 
 // replace updates the piece that has the same path as changed.
-func (js Journals) replace(changed piece) {
+func (js *journals) replace(changed piece) {
 	for i, p := range js.pieces {
 		if p.Path() == changed.Path() {
 			js.pieces[i] = changed
@@ -207,7 +208,7 @@ func (js Journals) replace(changed piece) {
 	}
 }
 
-func (in *Input) copyPiece(ctx context.Context, w io.Writer, f File, length int64) error {
+func copyPiece(ctx context.Context, in *backups.Input, w io.Writer, f backups.File, length int64) error {
 	err := in.Read(ctx, f, func(content io.Reader) error {
 		n, err := io.Copy(w, content)
 		if err == nil && n != length {
@@ -222,7 +223,7 @@ func (in *Input) copyPiece(ctx context.Context, w io.Writer, f File, length int6
 }
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
-func (in *Input) openCopy(ctx context.Context, c JournalCopy) (versions []io.ReadCloser) {
+func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
 	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must still notice its loss
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
@@ -230,14 +231,14 @@ func (in *Input) openCopy(ctx context.Context, c JournalCopy) (versions []io.Rea
 	for _, b := range c.branches {
 		r, w := io.Pipe()
 		versions = append(versions, r)
-		go func() { w.CloseWithError(in.copyBranch(ctx, w, b.pieces)) }()
+		go func() { w.CloseWithError(copyBranch(ctx, in, w, b.pieces)) }()
 	}
 	return versions
 }
 
-func (in *Input) copyBranch(ctx context.Context, w io.Writer, pieces []piece) error {
-	for i, f := range Prefetch(ctx, FilesOf(pieces)) {
-		if err := in.copyPiece(ctx, w, f, pieces[i].length()); err != nil {
+func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, pieces []piece) error {
+	for i, f := range backups.Prefetch(ctx, backups.FilesOf(pieces)) {
+		if err := copyPiece(ctx, in, w, f, pieces[i].Length()); err != nil {
 			return err
 		}
 	}

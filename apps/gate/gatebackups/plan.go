@@ -1,4 +1,4 @@
-package backups
+package gatebackups
 
 import (
 	"context"
@@ -11,20 +11,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/s3"
 	"github.com/dcann/dcann/registry"
 )
 
 // This file chooses the backup and the revocation journals of a gate's restore.
 
-// AcceptFlag is the flag that sets GateOptions.Accepted.
+// AcceptFlag is the flag that sets Options.Accepted.
 const AcceptFlag = "accept-journal-copy"
 
-// SettingsAdvice tells the operator how to avoid testing a second backup (GatePlan.Alternative).
+// SettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
 const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
-// GateOptions describe the gate that is restored.
-type GateOptions struct {
+// Options describe the gate that is restored.
+type Options struct {
 	Provider registry.ID // empty if it is unknown
 	Replay   []string    // the paths of live journals, or the locations of pieces
 	Accepted time.Time   // a journal's copy counts as complete if it reaches this time
@@ -41,28 +42,28 @@ type GateOptions struct {
 	HasUpstream, HasBucket, StoresUnknown bool
 }
 
-// GatePlan is what a gate's restore reads.
-type GatePlan struct {
-	Outline                // only Backup is set if the operator named the file
-	Journals []string      `json:"journals"` // the paths of the live journals
-	Copies   []JournalCopy `json:"journalCopies"`
-	Accept   time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
+// Plan is what a gate's restore reads.
+type Plan struct {
+	backups.Outline               // only Backup is set if the operator named the file
+	Journals        []string      `json:"journals"` // the paths of the live journals
+	Copies          []JournalCopy `json:"journalCopies"`
+	Accept          time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
 
 	// Alternative is a second backup that a test restore reads, because a real restore might choose it.
 	Alternative string `json:"-"`
 
-	choice  *Choice
-	gate    GateOptions
-	sources Journals
+	choice  *backups.Choice
+	gate    Options
+	sources journals
 	plain   []JournalCopy // the named plain copies of lost journals, dated by their last change
 	folders []string      // of those copies
 	opened  []io.Closer
 }
 
-// PlanGate chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
+// NewPlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
-func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, error) {
-	p := &GatePlan{choice: ch, gate: gate}
+func NewPlan(ctx context.Context, ch *backups.Choice, gate Options) (*Plan, error) {
+	p := &Plan{choice: ch, gate: gate}
 	for _, location := range gate.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
 			return p, err
@@ -99,11 +100,11 @@ func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, er
 }
 
 // AllCopies returns Copies, and the plain copies that stand for a lost journal.
-func (p *GatePlan) AllCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
+func (p *Plan) AllCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
 // OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
 // incomplete copies, which cause the grants to be paused.
-func (p *GatePlan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
+func (p *Plan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
 	for _, f := range p.sources.Live {
 		if p.distrusts(f) {
 			copies = append(copies, f)
@@ -113,7 +114,7 @@ func (p *GatePlan) OpenJournals(ctx context.Context) (complete, copies []io.Read
 	}
 
 	for _, c := range p.Copies {
-		for _, version := range p.choice.openCopy(ctx, c) {
+		for _, version := range openCopy(ctx, p.choice.Input, c) {
 			p.opened = append(p.opened, version)
 			if p.accepts(c.Time) {
 				complete = append(complete, version)
@@ -126,20 +127,20 @@ func (p *GatePlan) OpenJournals(ctx context.Context) (complete, copies []io.Read
 }
 
 // Close closes the journals.
-func (p *GatePlan) Close() {
+func (p *Plan) Close() {
 	for _, journal := range p.opened {
 		_ = journal.Close()
 	}
 }
 
 // chooseBackup sets the plan's outline, and adds the journals that are stored with that backup.
-func (p *GatePlan) chooseBackup(ctx context.Context) error {
+func (p *Plan) chooseBackup(ctx context.Context) error {
 	ch := p.choice
 	if ch.File != "" {
 		return p.takeNamedBackup(ctx)
 	}
 
-	plan, err := ch.Plan(ctx, SeriesOf("gate", p.gate.Provider))
+	plan, err := ch.Plan(ctx, backups.SeriesOf("gate", p.gate.Provider))
 	if err != nil {
 		return err
 	}
@@ -152,12 +153,12 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	ch.Backup = b.Path()
 	p.Outline = plan.Outline(ch.Env, b, time.Time{})
 	plan.Catalog = p.withFurtherPieces(ctx, plan.Catalog)
-	return ch.addJournals(plan, b, &p.sources)
+	return addJournals(ch, plan, b, &p.sources)
 }
 
 // checkIsOwn refuses the latest of several timelines if it may be that of a drill, which ran while the gate was down.
-func (p *GatePlan) checkIsOwn(plan Plan) error {
-	served := func(t Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
+func (p *Plan) checkIsOwn(plan backups.Plan) error {
+	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
 	changesNothing := p.gate.Rehearsing || p.choice.PlanOnly
 
@@ -165,56 +166,57 @@ func (p *GatePlan) checkIsOwn(plan Plan) error {
 	case len(plan.Earlier) == 0 || served(plan.Timeline):
 		return nil
 	case slices.ContainsFunc(plan.Earlier, served):
-		return Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's", all)
+		return backups.Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's", all)
 	case len(p.gate.Served) == 0 && !changesNothing:
-		return Ambiguous("without the gate's journal, nothing shows whether the latest timeline served your customers, or is a drill's", all)
+		return backups.Ambiguous("without the gate's journal, nothing shows whether the latest timeline served your customers, "+
+			"or is a drill's", all)
 	}
 	return nil
 }
 
 // withFurtherPieces adds the journals in the gate's backup-dir and beside each plain copy to c. Without them, a backup
 // that was copied elsewhere would undo later erasures.
-func (p *GatePlan) withFurtherPieces(ctx context.Context, c Catalog) Catalog {
+func (p *Plan) withFurtherPieces(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
-	if more := ch.ListBackupDir(ctx, c); len(more.pieces) > 0 {
+	if more := ch.ListBackupDir(ctx, c); len(more.Pieces) > 0 {
 		ch.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
 			"name one backup and add --no-changes", more)
-		c = c.with(more)
+		c = withPieces(c, more)
 	}
 
 	more, err := ch.List(ctx, p.folders...)
 	if err != nil {
 		ch.Say("WARNING: cannot look for later entries beside the plain copy: %v", err)
 	}
-	return c.with(more)
+	return withPieces(c, more)
 }
 
-// with adds the pieces of another catalog that c lacks, and the backups that date their timelines.
-func (c Catalog) with(more Catalog) Catalog {
+// withPieces adds the pieces of another catalog that c lacks, and the backups that date their timelines.
+func withPieces(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
-	for _, p := range c.pieces {
+	for _, p := range c.Pieces {
 		known[p.Path()] = true
 	}
-	added := filterPieces(more.pieces, func(p piece) bool { return !known[p.Path()] })
+	added := backups.FilterPieces(more.Pieces, func(p piece) bool { return !known[p.Path()] })
 	if len(added) == 0 {
 		return c
 	}
 
 	c.Backups = slices.Concat(c.Backups, more.Backups)
-	slices.SortStableFunc(c.Backups, func(a, b Backup) int { return a.Time.Compare(b.Time) })
-	c.pieces = slices.Concat(c.pieces, added)
-	slices.SortStableFunc(c.pieces, comparePieces)
+	slices.SortStableFunc(c.Backups, func(a, b backups.Backup) int { return a.Time.Compare(b.Time) })
+	c.Pieces = slices.Concat(c.Pieces, added)
+	slices.SortStableFunc(c.Pieces, backups.ComparePieces)
 	return c
 }
 
 // listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.
-func (p *GatePlan) listBeside(ctx context.Context) Catalog {
+func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 	ch := p.choice
 	if ch.File == "-" {
-		return Catalog{}
+		return backups.Catalog{}
 	}
 
-	catalog, err := ch.ListCandidates(ctx, Parent(ch.File))
+	catalog, err := ch.ListCandidates(ctx, backups.Parent(ch.File))
 	if err != nil {
 		ch.Say("WARNING: cannot look for copies of the journal beside the backup: %v", err)
 	}
@@ -222,46 +224,45 @@ func (p *GatePlan) listBeside(ctx context.Context) Catalog {
 }
 
 // takeNamedBackup uses the backup that the operator has named, and adds the journals that are stored beside it or in backup-dir.
-func (p *GatePlan) takeNamedBackup(ctx context.Context) error {
+func (p *Plan) takeNamedBackup(ctx context.Context) error {
 	ch := p.choice
 	p.Backup = ch.File
 	if ch.PlanOnly && ch.File != "-" && !s3.IsURL(ch.File) { // a plan does not open it
 		if _, err := os.Stat(ch.File); err != nil {
-			return Usagef("%w", err)
+			return backups.Usagef("%w", err)
 		}
 	}
 	if p.gate.Migrating || p.gate.NoChanges || !ch.Until.IsZero() {
-		return ch.takeNamedFile()
+		return ch.TakeNamedFile()
 	}
 	ch.Backup = ch.File
 	catalog := p.withFurtherPieces(ctx, p.listBeside(ctx))
 
-	if dated := parseBackups([]File{{Name: path.Base(ch.File)}}); len(dated) > 0 && dated[0].Timeline != "" {
-		b := dated[0]
+	if b := backups.Named(path.Base(ch.File)); b.Timeline != "" {
 		if ch.Timeline != "" && ch.Timeline != b.Timeline {
-			return Usagef("--timeline is %.30q, but the backup is of the timeline %s", ch.Timeline, b.Timeline)
+			return backups.Usagef("--timeline is %.30q, but the backup is of the timeline %s", ch.Timeline, b.Timeline)
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-	return ch.addOwnJournals(catalog.Of(SeriesOf("gate", p.gate.Provider)), p.gate.Served, &p.sources)
+	return addOwnJournals(ch, catalog.Of(backups.SeriesOf("gate", p.gate.Provider)), p.gate.Served, &p.sources)
 }
 
 // addJournalsBeside adds the journals that a restore from the whole catalog would replay after b.
-func (p *GatePlan) addJournalsBeside(c Catalog, b Backup) error {
-	own := Timeline{ID: b.Timeline, Owner: ownerOf(b.Series), Last: b.Time}
+func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
+	own := backups.Timeline{ID: b.Timeline, Owner: backups.OwnerOf(b.Series), Last: b.Time}
 	for _, t := range c.Of(own.Owner).Timelines() {
 		if t.ID == own.ID {
 			own = t
 		}
 	}
-	return p.choice.addJournals(Plan{Catalog: c, Timeline: own}, b, &p.sources)
+	return addJournals(p.choice, backups.Plan{Catalog: c, Timeline: own}, b, &p.sources)
 }
 
 // bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest
 // files. It skips backups without file content if the files were on the gate's own disk. If the gate's stores are unknown,
 // it puts the newest backup with files in p.Alternative.
-func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
-	lacksFiles := func(b Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
+func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
+	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
 	best := newestFirst[0]
 
@@ -281,7 +282,7 @@ func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
 		best = withFiles[0]
 	}
 
-	if best.Condition == Damaged {
+	if best.Condition == backups.Damaged {
 		p.choice.Say(`WARNING: some files were damaged when this backup was made. After the restore, "dcann gate file damaged" lists ` +
 			"them, and the rehearsal of an earlier backup may give you good copies")
 	}
@@ -289,9 +290,9 @@ func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
 }
 
 // addJournal adds a journal to the plan. location is either a live journal or one piece of a stored journal.
-func (p *GatePlan) addJournal(ctx context.Context, location string) error {
-	if pieceName.MatchString(path.Base(location)) {
-		catalog, err := p.choice.List(ctx, Parent(location))
+func (p *Plan) addJournal(ctx context.Context, location string) error {
+	if backups.IsPiece(path.Base(location)) {
+		catalog, err := p.choice.List(ctx, backups.Parent(location))
 		if err != nil {
 			return err
 		}
@@ -300,7 +301,7 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 
 	f, err := os.Open(location)
 	if err != nil {
-		return Usagef("%w", err)
+		return backups.Usagef("%w", err)
 	}
 	p.opened = append(p.opened, f)
 	p.sources.Live = append(p.sources.Live, f)
@@ -309,7 +310,7 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 }
 
 // findPlainCopies notes the plain copies that replace a lost journal. The pieces beside such a copy may have later entries.
-func (p *GatePlan) findPlainCopies() {
+func (p *Plan) findPlainCopies() {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // the replay reports a file that is not a journal
 		if err != nil || p.hasOriginal(id) {
@@ -322,12 +323,12 @@ func (p *GatePlan) findPlainCopies() {
 			copied.Time = info.ModTime().UTC().Truncate(time.Second)
 		}
 		p.plain = append(p.plain, copied)
-		p.folders = append(p.folders, Parent(f.Name()))
+		p.folders = append(p.folders, backups.Parent(f.Name()))
 	}
 }
 
 // hasOriginal reports whether the plan has the journal with this ID in a file that is not a plain copy.
-func (p *GatePlan) hasOriginal(id string) bool {
+func (p *Plan) hasOriginal(id string) bool {
 	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
 		found, _ := JournalID(f)
 		return found == id && !datedCopyName.MatchString(filepath.Base(f.Name()))
@@ -336,18 +337,18 @@ func (p *GatePlan) hasOriginal(id string) bool {
 
 // seemsRetired reports whether a copy ends long before the backup. This is a guess: only the backup's content shows whether
 // that gate was still running.
-func (p *GatePlan) seemsRetired(c JournalCopy) bool {
+func (p *Plan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
 // accepts reports whether the operator has accepted a copy of this time.
-func (p *GatePlan) accepts(copied time.Time) bool {
+func (p *Plan) accepts(copied time.Time) bool {
 	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
 }
 
 // distrusts reports whether a live journal is a plain copy, or lacks entries from a stored copy, and the operator has not
 // accepted that copy. A journal that was rolled back is incomplete even if it has since grown longer than the stored copy.
-func (p *GatePlan) distrusts(live *os.File) bool {
+func (p *Plan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // the replay reports a file that is not a journal
 	return slices.ContainsFunc(p.AllCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
@@ -361,7 +362,7 @@ func OldestTime(copies []JournalCopy) time.Time {
 }
 
 // Lines returns the text of the plan.
-func (p *GatePlan) Lines() (lines []string) {
+func (p *Plan) Lines() (lines []string) {
 	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
 		lines = p.Outline.Lines()
@@ -388,7 +389,7 @@ func (p *GatePlan) Lines() (lines []string) {
 	return lines
 }
 
-func (p *GatePlan) describeCopy(c JournalCopy) string {
+func (p *Plan) describeCopy(c JournalCopy) string {
 	if c.Time.IsZero() {
 		return fmt.Sprintf("journal: the copy of %s is unusable or dated in the future, so all grants may be paused", c.ID)
 	}
@@ -398,4 +399,15 @@ func (p *GatePlan) describeCopy(c JournalCopy) string {
 		line += "; it is needed only if its gate still ran at the backup"
 	}
 	return line
+}
+
+const withoutFilesSuffix = "-without-files"
+
+// Series returns the series of a gate. Backups without files have their own series, so that they
+// never expire a backup with files.
+func Series(provider registry.ID, withFiles bool) string {
+	if withFiles {
+		return backups.SeriesOf("gate", provider)
+	}
+	return backups.SeriesOf("gate", provider) + withoutFilesSuffix
 }

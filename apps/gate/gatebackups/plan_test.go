@@ -1,4 +1,4 @@
-package backups
+package gatebackups
 
 import (
 	"io"
@@ -8,23 +8,25 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/dcann/dcann/internal/backups"
 )
 
 func TestGateBackupDependsOnWhereFilesAre(t *testing.T) {
 	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
 	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
-	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
+	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.Damaged.backup"
 	both := []string{older, withoutFiles}
 
 	for name, test := range map[string]struct {
 		files                   []string
-		gate                    GateOptions
+		gate                    Options
 		want, alternative, says string
 	}{
 		"on its disk":     {files: both, want: older, says: "is passed over"},
-		"in a bucket":     {files: both, gate: GateOptions{HasBucket: true}, want: withoutFiles, says: "--until 2026-01-01"},
-		"at an upstream":  {files: both, gate: GateOptions{HasUpstream: true}, want: withoutFiles},
-		"unknown":         {files: both, gate: GateOptions{StoresUnknown: true}, want: withoutFiles, alternative: older},
+		"in a bucket":     {files: both, gate: Options{HasBucket: true}, want: withoutFiles, says: "--until 2026-01-01"},
+		"at an upstream":  {files: both, gate: Options{HasUpstream: true}, want: withoutFiles},
+		"unknown":         {files: both, gate: Options{StoresUnknown: true}, want: withoutFiles, alternative: older},
 		"in no backup":    {files: []string{withoutFiles}, want: withoutFiles, says: "the gate needs its bucket"},
 		"some are broken": {files: []string{older, damaged}, want: damaged, says: "some files were damaged"},
 	} {
@@ -82,7 +84,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 			f.backUp(firstGate, "1")
 			f.copy(firstGate, "12")
 			if test.drill {
-				f.copy(JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}, "123")
+				f.copy(backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}, "123")
 			}
 
 			if test.renamed || test.drill {
@@ -101,7 +103,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 			}
 			check(t, os.Rename(f.journal(firstGate, test.plain).Name(), plain))
 			check(t, os.Chtimes(plain, f.now, f.now))
-			gate := GateOptions{Replay: []string{plain}}
+			gate := Options{Replay: []string{plain}}
 			if test.live {
 				gate.Replay = append(gate.Replay, f.journal(firstGate, "12").Name())
 			}
@@ -131,9 +133,9 @@ func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 		f.output.Keep = 2
 
 		for range 6 {
-			saved, err := f.output.Save(t.Context(), sourceWith(Result{Series: "gate-a", Timeline: ownTimeline}, writeRows))
+			saved, err := f.output.Save(t.Context(), sourceOf(firstGate))
 			check(t, err)
-			plan, err := f.plan(GateOptions{})
+			plan, err := f.plan(Options{})
 			if err != nil || plan.Backup != saved.File {
 				t.Fatalf("got %q, %v, want the last backup, %q", plan.Backup, err, saved.File)
 			}
@@ -143,28 +145,29 @@ func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 
 // The gate has copied the entries 1 and 2. The backup's name does not say which timeline continues it.
 func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
-	drill := JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
+	drill := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
 	own := []string{firstGate.Timeline}
+	type origins = []backups.JournalOrigin
 	const refused = "refused"
 
 	for name, test := range map[string]struct {
 		live, timeline string
 		served         []string
-		others         []JournalOrigin // each has the entries 1, 2 and 9
+		others         origins // each has the entries 1, 2 and 9
 		noChanges      bool
 		want, says     string // the entries that are replayed
 	}{
 		"own journal":                       {live: "12", served: own, want: "12"},
-		"own journal, drill":                {live: "12", served: own, others: []JournalOrigin{laterGate}, want: refused},
-		"own journal, drill on its copy":    {live: "12", served: own, others: []JournalOrigin{drill}, want: refused},
-		"own journal, drill, chosen":        {live: "12", timeline: own[0], others: []JournalOrigin{drill}, want: "12", says: "left out"},
-		"own journal, drill, no changes":    {live: "12", others: []JournalOrigin{drill}, noChanges: true, want: "12"},
-		"own journal, second gate":          {live: "12", served: own, others: []JournalOrigin{secondGate}, want: "12 129"},
+		"own journal, drill":                {live: "12", served: own, others: origins{laterGate}, want: refused},
+		"own journal, drill on its copy":    {live: "12", served: own, others: origins{drill}, want: refused},
+		"own journal, drill, chosen":        {live: "12", timeline: own[0], others: origins{drill}, want: "12", says: "left out"},
+		"own journal, drill, no changes":    {live: "12", others: origins{drill}, noChanges: true, want: "12"},
+		"own journal, second gate":          {live: "12", served: own, others: origins{secondGate}, want: "12 129"},
 		"journal without origin, same gate": {live: "12", want: "12"},
-		"journal without origin, any other": {live: "12", others: []JournalOrigin{secondGate}, want: refused},
+		"journal without origin, any other": {live: "12", others: origins{secondGate}, want: refused},
 		"lost machine":                      {want: refused},
 		"lost machine, chosen":              {timeline: own[0], want: "12"},
-		"lost machine, drill, chosen":       {timeline: own[0], others: []JournalOrigin{laterGate}, want: "12", says: "left out"},
+		"lost machine, drill, chosen":       {timeline: own[0], others: origins{laterGate}, want: "12", says: "left out"},
 		"lost machine, no changes":          {noChanges: true, want: ""},
 	} {
 		for _, where := range []string{"beside", "backup-dir"} {
@@ -181,12 +184,12 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 					f.choice.File = filepath.Join(t.TempDir(), "manual.backup")
 					f.choice.BackupDir = f.output.Dir
 				}
-				gate := GateOptions{Served: test.served, NoChanges: test.noChanges}
+				gate := Options{Served: test.served, NoChanges: test.noChanges}
 				if test.live != "" {
 					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
 				}
 
-				plan, err := f.choice.PlanGate(t.Context(), gate)
+				plan, err := NewPlan(t.Context(), &f.choice, gate)
 				t.Cleanup(plan.Close)
 				if test.want == refused {
 					if err == nil || !strings.Contains(err.Error(), "--timeline") || !strings.Contains(err.Error(), "--no-changes") {
@@ -221,7 +224,7 @@ func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
 	f.copy(firstGate, "123")
 
 	f.choice.File = filepath.Join(f.output.Dir, "gate-a-20260105T000100Z-aaaaaaaaaaaa.backup.age")
-	plan, err := f.plan(GateOptions{NoChanges: true, Replay: []string{named}})
+	plan, err := f.plan(Options{NoChanges: true, Replay: []string{named}})
 	check(t, err)
 	if _, copies := plan.OpenJournals(t.Context()); entriesOf(t, copies) != "12" {
 		t.Error("the restore does not replay exactly the entries up to the named piece")
@@ -235,18 +238,18 @@ func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
 	f.backUp(laterGate, "9")
 
 	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil: the machine is lost
-		if _, err := f.plan(GateOptions{Served: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
+		if _, err := f.plan(Options{Served: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
 			t.Errorf("having served %q: got %v, want a refusal that names --timeline", served, err)
 		}
 	}
 
 	// The weekly test restore has no journal, and nobody to ask.
-	_, err := f.plan(GateOptions{Rehearsing: true})
+	_, err := f.plan(Options{Rehearsing: true})
 	check(t, err)
 
 	// A restored gate has no backup at first.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
-		_, err := f.plan(GateOptions{Served: []string{served}})
+		_, err := f.plan(Options{Served: []string{served}})
 		check(t, err)
 	}
 }

@@ -1,19 +1,21 @@
-package backups
+package gatebackups
 
 import (
 	"slices"
 	"time"
+
+	"github.com/dcann/dcann/internal/backups"
 )
 
-// expiredPieces returns the pieces that predate the oldest backup in newest's series, and that no restore needs. Pieces of
+// ExpiredPieces returns the pieces that predate the oldest backup in newest's series, and that no restore needs. Pieces of
 // another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest backup.
-func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
-	owner := ownerOf(newest.Series)
+func ExpiredPieces(pieces []piece, remaining []backups.Backup, newest backups.Backup) []piece {
+	owner := backups.OwnerOf(newest.Series)
 	oldestOfSeries := newest.Time
 	oldestOfOwner := newest.Time
 	inUse := map[string]bool{newest.Timeline: true}
-	for _, b := range slices.Backward(backups) {
-		if ownerOf(b.Series) != owner {
+	for _, b := range slices.Backward(remaining) {
+		if backups.OwnerOf(b.Series) != owner {
 			continue
 		}
 		inUse[b.Timeline] = true
@@ -27,15 +29,15 @@ func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
 		}
 	}
 
-	pieces = filterPieces(pieces, func(p piece) bool { return p.Owner == owner })
+	pieces = backups.FilterPieces(pieces, func(p piece) bool { return p.Owner == owner })
 	for _, p := range pieces {
-		if !p.time.Before(oldestOfOwner) {
+		if !p.Time.Before(oldestOfOwner) {
 			inUse[p.Timeline] = true
 		}
 	}
 
-	old := filterPieces(pieces, func(p piece) bool { return !inUse[p.Timeline] })
-	own := filterPieces(pieces, func(p piece) bool { return p.Timeline == newest.Timeline })
+	old := backups.FilterPieces(pieces, func(p piece) bool { return !inUse[p.Timeline] })
+	own := backups.FilterPieces(pieces, func(p piece) bool { return p.Timeline == newest.Timeline })
 	for _, ofJournal := range byJournal(own) {
 		old = append(old, unneededPieces(ofJournal, oldestOfSeries)...)
 	}
@@ -47,12 +49,12 @@ func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
 // gate is retired.
 func unneededPieces(pieces []piece, cutoff time.Time) []piece {
 	tree := linkPieces(pieces)
-	kept := filterPieces(tree.pieces, func(p piece) bool { return !p.time.Before(cutoff) })
-	kept = append(kept, tipsOf(tree.pieces)...)
+	kept := backups.FilterPieces(tree.pieces, func(p piece) bool { return !p.Time.Before(cutoff) })
+	kept = append(kept, backups.TipsOf(tree.pieces)...)
 
 	needed := map[string]bool{}
 	for _, last := range kept {
-		for p := range tree.before(last.end) {
+		for p := range tree.before(last.End) {
 			if needed[p.Name] {
 				break
 			}
@@ -63,5 +65,5 @@ func unneededPieces(pieces []piece, cutoff time.Time) []piece {
 		needed[p.Name] = true
 	}
 
-	return filterPieces(pieces, func(p piece) bool { return p.time.Before(cutoff) && !needed[p.Name] })
+	return backups.FilterPieces(pieces, func(p piece) bool { return p.Time.Before(cutoff) && !needed[p.Name] })
 }
