@@ -71,7 +71,7 @@ type Buckets[K comparable] struct {
 
 const (
 	bucketShards   = 64
-	bucketsInShard = 2048 // in all about 130,000 addresses, 10 MB
+	bucketsInShard = 2048 // in all about 130,000 addresses, 12 MB
 )
 
 type bucketShard[K comparable] struct {
@@ -80,8 +80,9 @@ type bucketShard[K comparable] struct {
 }
 
 type bucket struct {
-	tokens float64
-	at     time.Time
+	tokens  float64
+	at      time.Time
+	dropped int // see AllowLine
 }
 
 // NewBuckets returns full buckets.
@@ -106,6 +107,22 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	}
 	s.entries[a] = e
 	return wait
+}
+
+// AllowLine takes a token for a line in a log. dropped is how many lines it has refused since it last allowed one for this key.
+func (b *Buckets[K]) AllowLine(a K, now time.Time) (dropped int, ok bool) {
+	s := b.shard(a)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	e := b.fill(s, a, now)
+	if e.tokens < 1 {
+		e.dropped++
+		s.entries[a] = e
+		return 0, false
+	}
+	s.entries[a] = bucket{tokens: e.tokens - 1, at: e.at}
+	return e.dropped, true
 }
 
 // Give returns n tokens. If n is negative, it takes -n tokens, down to a debt of burst.

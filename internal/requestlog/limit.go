@@ -13,8 +13,8 @@ const (
 	linePeriod     = time.Minute
 )
 
-// lineLimit is the rate limit for one kind of log line. The zero value is ready, and is safe for concurrent use.
-type lineLimit struct {
+// LineLimit is the rate limit for one kind of log line. The zero value is ready, and is safe for concurrent use.
+type LineLimit struct {
 	mu        sync.Mutex
 	periodEnd time.Time
 	written   int // in this period
@@ -24,13 +24,13 @@ type lineLimit struct {
 }
 
 // Log writes a line, unless the period has had too many. When such a period ends, one more line says how many were dropped.
-func (l *lineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
+func (l *LineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
 	if l.admit(log, level, message) {
 		log.Log(context.Background(), level, message, fields...)
 	}
 }
 
-func (l *lineLimit) admit(log *slog.Logger, level slog.Level, message string) bool {
+func (l *LineLimit) admit(log *slog.Logger, level slog.Level, message string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -52,7 +52,7 @@ func (l *lineLimit) admit(log *slog.Logger, level slog.Level, message string) bo
 	return false
 }
 
-func (l *lineLimit) summarize(log *slog.Logger, message string) {
+func (l *LineLimit) summarize(log *slog.Logger, message string) {
 	l.mu.Lock()
 	dropped := l.dropped
 	level := l.level

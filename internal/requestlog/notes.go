@@ -25,7 +25,7 @@ func Claim(w http.ResponseWriter) string {
 
 // LogUnanswered writes the line "request not answered" with a handler's own fields, within the rate limit of Handler's line.
 func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
-	limit := new(lineLimit)
+	limit := new(LineLimit)
 	if res := find(w); res != nil {
 		limit = &res.handler.unavailableLines
 	}

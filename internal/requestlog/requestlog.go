@@ -30,8 +30,8 @@ type handler struct {
 	log     *slog.Logger
 	started time.Time // the origin for now
 
-	slowLines        lineLimit
-	unavailableLines lineLimit
+	slowLines        LineLimit
+	unavailableLines LineLimit
 }
 
 // now reads only the monotonic clock, which costs half as much as time.Now.

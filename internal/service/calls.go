@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/requestlog"
@@ -16,13 +15,6 @@ import (
 
 // CallMessage is the message of the line that each call at an operator's address gets in the log.
 const CallMessage = "operator's call"
-
-// Of the calls of strangers, strangerLines in each strangerPeriod are logged. Every user of the machine can make them,
-// and could otherwise push the operator's calls out of the log.
-const (
-	strangerLines  = 10
-	strangerPeriod = time.Minute
-)
 
 // polled are the paths that monitors ask for all the time. They change nothing.
 var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
@@ -117,9 +109,8 @@ type callLog struct {
 	next http.Handler
 	log  *slog.Logger
 
-	mu        sync.Mutex // guards the fields below
-	period    time.Time  // when the present strangerPeriod began
-	strangers int        // their calls in it
+	// Every user of the machine can call as a stranger, and could otherwise push the operator's calls out of the log.
+	strangers requestlog.LineLimit
 }
 
 func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -132,9 +123,6 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	defer func() {
-		if c.stranger && !l.mayLogStranger() {
-			return
-		}
 		if !c.stranger && isPolled {
 			return
 		}
@@ -149,29 +137,13 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if c.failure != nil {
 			args = append(args, "error", c.failure)
 		}
+		if c.stranger {
+			l.strangers.Log(l.log, level, CallMessage, args...)
+			return
+		}
 		l.log.Log(r.Context(), level, CallMessage, args...)
 	}()
 
 	l.next.ServeHTTP(c, r.WithContext(context.WithValue(r.Context(), callKey{}, c)))
 	returned = true
-}
-
-// mayLogStranger counts a call of a stranger. It says so once if there are too many.
-func (l *callLog) mayLogStranger() bool {
-	l.mu.Lock()
-	if time.Since(l.period) >= strangerPeriod {
-		l.period = time.Now()
-		l.strangers = 0
-	}
-	l.strangers++
-	count := l.strangers
-	until := l.period.Add(strangerPeriod)
-	l.mu.Unlock()
-
-	if count == strangerLines+1 {
-		l.log.Warn("many unauthorised calls were refused at the operator's (admin) address: "+
-			"for a while, further ones are not logged",
-			"until", until)
-	}
-	return count <= strangerLines
 }

@@ -128,7 +128,7 @@ func TestCallLogNamesTheCaller(t *testing.T) {
 	}
 }
 
-// In each strangerPeriod, only strangerLines unauthenticated calls (401) are logged, plus one notice that the rest are not.
+// In each minute, only 20 unauthenticated calls (401) are logged, and then one line that counts the rest.
 // The operator's refused calls (404) are all logged.
 func TestUnauthenticatedCallsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
@@ -140,12 +140,12 @@ func TestUnauthenticatedCallsDoNotFloodTheLog(t *testing.T) {
 				s.Handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/backup?act=stranger", nil))
 				s.Handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/backup?act=refuse", nil))
 			}
-			for text, want := range map[string]int{"status=401": strangerLines, "not logged": 1, "status=404": 100} {
+			synctest.Sleep(time.Minute)
+			for text, want := range map[string]int{"status=401": 20, "not_logged_before=80": 1, "status=404": 100} {
 				if got := strings.Count(lines.String(), text); got != want {
 					t.Errorf("%d lines have %q, want %d", got, text, want)
 				}
 			}
-			time.Sleep(strangerPeriod)
 		}
 	})
 }

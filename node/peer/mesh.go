@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
@@ -27,9 +28,9 @@ type Mesh struct {
 	network   network
 	listener  net.Listener
 	identity  atomic.Pointer[identity]
-	refusals  refusals      // rate-limits the log lines about refused connections
-	outsiders sync.Map      // name of a node that is no member -> the time.Time of its first refusal
-	done      chan struct{} // closed by Close
+	refusals  *limit.Buckets[string] // limits the log lines about refused connections, by host
+	outsiders sync.Map               // name of a node that is no member -> the time.Time of its first refusal
+	done      chan struct{}          // closed by Close
 	running   sync.WaitGroup
 
 	// For health.go.
@@ -133,7 +134,7 @@ func openOn(n network, c Config) (*Mesh, error) {
 		config: c, log: c.Log, network: n, done: make(chan struct{}),
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
 		pending:  pendingConns{limit: c.MaxHandshakes, from: map[netip.Addr]*addrCounts{}, known: map[memberKey]netip.Addr{}},
-		unlinked: map[string]time.Time{},
+		unlinked: map[string]time.Time{}, refusals: newRefusalLimit(),
 	}
 	if err := m.loadFirstIdentity(); err != nil {
 		return nil, err

@@ -4,61 +4,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/limit"
 )
 
-const (
-	refusalEvery = time.Second // minimum interval between two log lines for one remote host
-	maxRefusals  = 1024        // maximum number of hosts remembered
-)
+// refusalEvery is the minimum interval between two log lines about the refused connections of one host.
+const refusalEvery = time.Second
 
-// refusals rate-limits the log lines about refused connections, by remote host. The zero value is ready to use. Safe for
-// concurrent use.
-type refusals struct {
-	mu    sync.Mutex
-	hosts map[string]*refusal
-}
-
-// refusal is the rate limiter's state for one host.
-type refusal struct {
-	logged     time.Time // when the last line was logged
-	suppressed int       // refusals since then that were not logged
-}
-
-// allow reports whether a refusal of host may be logged. suppressed is how many of its refusals were not logged since the
-// last line.
-func (r *refusals) allow(host string, now time.Time) (suppressed int, ok bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	if known := r.hosts[host]; known != nil {
-		if now.Sub(known.logged) < refusalEvery {
-			known.suppressed++
-			return 0, false
-		}
-		suppressed = known.suppressed
-		*known = refusal{logged: now}
-		return suppressed, true
-	}
-
-	// The host is new. If the table is full, drop the expired entries. If it is still full, do not log.
-	if len(r.hosts) >= maxRefusals {
-		maps.DeleteFunc(r.hosts, func(_ string, known *refusal) bool { return now.Sub(known.logged) >= refusalEvery })
-		if len(r.hosts) >= maxRefusals {
-			return 0, false
-		}
-	}
-
-	if r.hosts == nil {
-		r.hosts = map[string]*refusal{}
-	}
-	r.hosts[host] = &refusal{logged: now}
-	return 0, true
+func newRefusalLimit() *limit.Buckets[string] {
+	return limit.NewBuckets[string](1/refusalEvery.Seconds(), 1)
 }
 
 // logRefusal logs why a connection was refused, unless the mesh is closing.
@@ -79,7 +36,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 		host += " routine" // must not hide a warning about the same host
 	}
 
-	if suppressed, ok := m.refusals.allow(host, time.Now()); ok {
+	if suppressed, ok := m.refusals.AllowLine(host, time.Now()); ok {
 		m.log.Log(context.Background(), level, "connection refused",
 			"remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", suppressed)
 	}

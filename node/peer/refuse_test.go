@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -412,42 +411,29 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 
 // Refusals of one host are logged at most once in refusalEvery. The next line counts those that were left out.
 func TestRefusalLogIsRateLimited(t *testing.T) {
-	t.Parallel()
-	var r refusals
-	now := time.Now()
-	for i, want := range []struct {
-		after  time.Duration
-		silent int // refusals that were not logged since the last line
-		ok     bool
-	}{
-		{after: 0, ok: true},
-		{after: time.Millisecond},
-		{after: refusalEvery - 1},
-		{after: refusalEvery, silent: 2, ok: true},
-		{after: 2 * refusalEvery, ok: true},
-	} {
-		if silent, ok := r.allow("10.0.0.1", now.Add(want.after)); silent != want.silent || ok != want.ok {
-			t.Errorf("step %d: allow = %d, %v, want %d, %v", i, silent, ok, want.silent, want.ok)
+	synctest.Test(t, func(t *testing.T) {
+		var log logBuffer
+		m := &Mesh{log: log.logger(), refusals: newRefusalLimit()}
+		for range 2 {
+			for _, host := range []byte{1, 1, 1, 2} {
+				m.logRefusal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, host)}, "n9", net.ErrClosed)
+			}
+			time.Sleep(refusalEvery)
 		}
-	}
 
-	// The table of hosts is bounded, and has room again when its entries expire.
-	for i := range 3 * maxRefusals {
-		r.allow(fmt.Sprint(i), now)
-	}
-	if len(r.hosts) > maxRefusals {
-		t.Errorf("%d hosts are remembered, want at most %d", len(r.hosts), maxRefusals)
-	}
-	if _, ok := r.allow("new", now.Add(refusalEvery)); !ok {
-		t.Error("allow for a new host after the others have expired = false, want true")
-	}
+		for text, want := range map[string]int{"192.0.2.1": 2, "192.0.2.2": 2, "not_logged_before=2": 1} {
+			if got := strings.Count(log.String(), text); got != want {
+				t.Errorf("%d lines have %q, want %d:\n%s", got, text, want, log.String())
+			}
+		}
+	})
 }
 
 // A new or removed node calls for a while. That becomes a warning if it lasts, or if the node sends Raft messages.
 func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
-		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil))}
+		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil)), refusals: newRefusalLimit()}
 		expect := func(k kind, level string) {
 			t.Helper()
 			before := len(log.String())

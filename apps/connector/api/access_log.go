@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"log/slog"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/limit"
@@ -42,13 +41,10 @@ type refusalKind struct {
 type accessLog struct {
 	log      *slog.Logger
 	refusals *limit.Buckets[refusalKind]
-
-	mu      sync.Mutex
-	skipped map[refusalKind]int // lines dropped since the last logged line of that kind
 }
 
 func newAccessLog(log *slog.Logger) *accessLog {
-	return &accessLog{log: log, refusals: limit.NewBuckets[refusalKind](refusalRate, refusalBurst), skipped: map[refusalKind]int{}}
+	return &accessLog{log: log, refusals: limit.NewBuckets[refusalKind](refusalRate, refusalBurst)}
 }
 
 // record logs a finished call. reason is empty if the call succeeded.
@@ -71,7 +67,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	skipped, admitted := l.admit(refusalKind{c.application.ID, status})
+	skipped, admitted := l.refusals.AllowLine(refusalKind{c.application.ID, status}, time.Now())
 	if !admitted {
 		return
 	}
@@ -84,21 +80,6 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 
 func (l *accessLog) write(c *call, level slog.Level, line []any) {
 	l.log.Log(c.ctx(), level, "API call", line...)
-}
-
-// admit reports whether a rejected call may be logged, and how many were dropped since the last logged one.
-func (l *accessLog) admit(kind refusalKind) (skipped int, admitted bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-
-	if wait := l.refusals.Take(kind, 1, time.Now()); wait > 0 {
-		l.skipped[kind]++
-		return 0, false
-	}
-
-	skipped = l.skipped[kind]
-	delete(l.skipped, kind)
-	return skipped, true
 }
 
 // logged returns the log attributes that identify the caller and the request.
