@@ -5,21 +5,19 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry"
 )
 
-// foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
-// The markers live outside the data directory, so the node can distinguish a lost disk or a wrong path from a first
-// start. Founding the registry a second time would fork its transparency log.
-type foundingMarkers []string
+// A founding marker records that this node's registry has been founded (bootstrapped). It lives outside the data directory, so the
+// node can distinguish a lost disk or a wrong path from a first start. Founding the registry a second time would fork its log.
+const markerText = "This node's registry was founded. " +
+	"While this file exists, the node founds no second one on an empty data directory.\n"
 
 // foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
 // returns none if the node has no file with the first policy (the registry's signed settings), or if it has neither a key
@@ -27,7 +25,7 @@ type foundingMarkers []string
 //
 // The file name contains a hash that identifies the registry, so that a marker does not block the founding of a different
 // registry. The hash covers the log's name and public key or, if the node signs no log, the policy file.
-func (n *Node) foundingMarkers() (markers foundingMarkers) {
+func (n *Node) foundingMarkers() (markers durable.Marker) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
 	keyless := n.logSigner == nil && !c.clustered()
@@ -54,8 +52,8 @@ func (n *Node) foundingMarkers() (markers foundingMarkers) {
 const resetMarkerFile = "founded"
 
 // signsOfFounding returns the existing markers, including that of a reset. Each of them forbids a founding.
-func (n *Node) signsOfFounding() foundingMarkers {
-	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).existing()
+func (n *Node) signsOfFounding() []string {
+	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).Existing()
 }
 
 // RegistryCountry returns the country that the settings or the file of the first policy name, or "".
@@ -92,35 +90,11 @@ func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
 	return err != nil
 }
 
-// existing returns the markers that exist on disk.
-func (m foundingMarkers) existing() foundingMarkers {
-	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
-		_, err := os.Lstat(path)
-		return err != nil
-	})
-}
-
-// write ensures that at least one marker exists. It tries each path, because the key's directory is often read-only.
-func (m foundingMarkers) write() (err error) {
-	if len(m.existing()) > 0 {
-		return nil
-	}
-
-	const text = "This node's registry was founded. While this file exists, the node founds no second one on an empty data directory.\n"
-	for _, path := range m {
-		err = vfsutil.Replace(path, []byte(text), 0o644)
-		if err == nil {
-			break
-		}
-	}
-	return err
-}
-
-// advice tells the operator what to do if these markers exist but the data directory is empty.
-func (m foundingMarkers) advice() string {
+// markerAdvice tells the operator what to do if these markers exist but the data directory is empty.
+func markerAdvice(markers []string) string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
 		"directory. To found a new registry, whose log clients will report as a fork, delete " +
-		strings.Join(m, " and ") + " and start again"
+		strings.Join(markers, " and ") + " and start again"
 }
 
 const markerWarning = "this node cannot write its founding marker, so it would found a second registry if all data were lost: " +
@@ -128,7 +102,7 @@ const markerWarning = "this node cannot write its founding marker, so it would f
 
 // retryMarker writes a marker that could not be written at the start.
 func (n *Node) retryMarker() {
-	if n.markerMissing.Load() && n.foundingMarkers().write() == nil {
+	if n.markerMissing.Load() && n.foundingMarkers().Write(markerText) == nil {
 		n.markerMissing.Store(false)
 	}
 }

@@ -156,7 +156,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	// A marker file shows that this registry has run before. A single node without data would
 	// found it a second time, so refuse to start. A node of a cluster waits for the other members instead.
 	if markers := n.signsOfFounding(); len(markers) > 0 && !hasData && !n.config.clustered() {
-		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
+		return invalid("%s holds no data, but this registry was founded before: %s", data, markerAdvice(markers))
 	}
 
 	n.manualFounding = n.config.WaitsForFounding() || n.foundingIsRefused(ctx, hasData)

@@ -75,8 +75,8 @@ func resetLocked(config Config) (oldData string, err error) {
 	}
 
 	if !onlyWaited {
-		marker := foundingMarkers{filepath.Join(data, resetMarkerFile)}
-		if err := marker.write(); err != nil {
+		marker := durable.Marker{filepath.Join(data, resetMarkerFile)}
+		if err := marker.Write(markerText); err != nil {
 			return "", fmt.Errorf("cannot write the founding marker, so nothing was moved: %w", err)
 		}
 	}

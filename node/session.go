@@ -162,7 +162,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	c.Founded = len(markers) > 0
 	log := n.log
 	if c.Founded && empty {
-		log = log.With("if_no_member_is_left", markers.advice())
+		log = log.With("if_no_member_is_left", markerAdvice(markers))
 	}
 	if n.manualFounding {
 		c.FoundingRequested = func() bool { return n.foundingRequests.Load() > 0 }
@@ -268,7 +268,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 // announceReady writes the marker file which records that the registry was founded, and closes the channel of Ready. It
 // must run only once.
 func (n *Node) announceReady() {
-	if err := n.foundingMarkers().write(); err != nil && n.isFounder() && !n.config.WaitsForFounding() {
+	if err := n.foundingMarkers().Write(markerText); err != nil && n.isFounder() && !n.config.WaitsForFounding() {
 		n.markerMissing.Store(true)
 		n.log.Warn(markerWarning, "error", err)
 	}

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -14,7 +13,7 @@ import (
 // Marker is the file which records that a server has run (DESIGN.md, "A first start"). The zero value is never written.
 type Marker struct {
 	kind  string
-	paths []string // where it may be
+	paths durable.Marker
 }
 
 // NewMarker returns the marker beside a server's key, or in systemd's directory for it. The name has a hash of identity, which is
@@ -28,30 +27,13 @@ func NewMarker(kind, identity, keyFile string, env map[string]string) Marker {
 	return m
 }
 
-// Find returns the path at which the marker exists, or "".
-func (m Marker) Find() string {
-	for _, path := range m.paths {
-		if _, err := os.Lstat(path); err == nil {
-			return path
-		}
-	}
-	return ""
-}
+// Existing returns the paths at which the marker exists.
+func (m Marker) Existing() []string { return m.paths.Existing() }
 
 // Write is for a server in a real country, once its data exists.
 func (m Marker) Write(log *slog.Logger) {
-	if m.Find() != "" {
-		return
-	}
-
-	var err error
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
-	for _, path := range m.paths {
-		if err = durable.Replace(path, []byte(text), 0o644); err == nil {
-			return
-		}
-	}
-	if err != nil { // as in a container
+	if err := m.paths.Write(text); err != nil { // as in a container
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)
 	}
 }

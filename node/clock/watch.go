@@ -56,11 +56,8 @@ type Watch struct {
 	// It must be set before Check is called.
 	Right func(warning string) bool
 
-	// Changed gets a message for the operator when a warning begins, unless Right overrules it, and when a warning ends.
-	// It must be set before Check is called, unless Event is set.
-	Changed func(what string)
-
-	// Event takes the place of Changed inside a node.
+	// Event gets a message for the operator when a warning begins, unless Right overrules it, and when a warning ends.
+	// It must be set before Check is called.
 	Event event.Reporter
 
 	mu      sync.Mutex
@@ -124,26 +121,19 @@ func (w *Watch) Check(leads bool) error {
 	switch {
 	case warning == previous: // nothing new to report
 	case warning == noWarning:
-		w.report(event.ClockTrusted, fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now)))
+		what := fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now))
+		w.Event(event.ClockTrusted, what, "member", w.node)
 	case w.Right(why):
 		w.Confirm()
 		return nil
 	default:
-		w.report(event.ClockSuspect, why)
+		w.Event(event.ClockSuspect, why, "member", w.node)
 	}
 
 	if warning == noWarning {
 		return nil
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter, Cause: cause.ClockSuspect}
-}
-
-func (w *Watch) report(kind event.Kind, what string) {
-	if w.Event == nil {
-		w.Changed(what)
-		return
-	}
-	w.Event(kind, what, "member", w.node)
 }
 
 // update checks the clock and stores the result. previous is the result of the last check.

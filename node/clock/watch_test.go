@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -30,7 +31,7 @@ func (m *machine) start() {
 		m.t.Fatal(err)
 	}
 	watch.Right = func(string) bool { return false }
-	watch.Changed = func(string) {}
+	watch.Event = func(event.Kind, string, ...any) {}
 	m.watch = watch
 }
 

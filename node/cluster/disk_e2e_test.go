@@ -168,7 +168,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
 			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
-		if s := n.Status(); s.LogFull || s.Free >= 128<<20 || n.Ready() != nil {
+		if s := n.Status(); n.data.Log.Full() || s.Free >= 128<<20 || n.Ready() != nil {
 			t.Errorf("status %+v, ready %v, want a node short of space that never found the disk full, and answers reads", s, n.Ready())
 		}
 		freeSpace()

@@ -75,10 +75,10 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 		mustKeep := func(when string) {
 			t.Helper()
 			n.growLog(t, 2*limit)
-			first := n.Status().LogFirst
+			first := n.logFirst()
 			n.waitForMaintenance(t)
-			if s := n.Status(); s.LogFirst != first || s.LogBytes <= 2*limit {
-				t.Errorf("%s: the log's first index went from %d to %d and it holds %d bytes, want no truncation", when, first, s.LogFirst, s.LogBytes)
+			if now, size := n.logFirst(), n.Status().LogBytes; now != first || size <= 2*limit {
+				t.Errorf("%s: the log's first index went from %d to %d and it holds %d bytes, want no truncation", when, first, now, size)
 			}
 		}
 

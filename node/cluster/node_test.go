@@ -260,8 +260,8 @@ func (n *node) mustHavePassports(t testing.TB, p *passport) {
 // 9, rule 2).
 func (n *node) mustHaveNoLogGap(t testing.TB) {
 	t.Helper()
-	if s := n.Status(); s.LogFirst > s.Durable+1 {
-		t.Fatalf("the log begins at %d and the state is durable up to %d, want no gap", s.LogFirst, s.Durable)
+	if s := n.Status(); n.logFirst() > s.Durable+1 {
+		t.Fatalf("the log begins at %d and the state is durable up to %d, want no gap", n.logFirst(), s.Durable)
 	}
 }
 
@@ -282,4 +282,10 @@ func (c *Cluster) WaitReady(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// logFirst returns the index of the first entry in the Raft log.
+func (c *Cluster) logFirst() uint64 {
+	first, _ := c.data.Log.FirstIndex()
+	return first
 }

@@ -164,8 +164,8 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 			n.mustHaveNoLogGap(t)
 
 			// A seal can come at any time, so the durable index may be past the last write.
-			if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
-				t.Errorf("the log begins at %d, want it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
+			if s := n.Status(); n.logFirst() <= written || n.logFirst() > s.Durable+1 {
+				t.Errorf("the log begins at %d, want it to be cut up to %d, and not past %d", n.logFirst(), written, s.Durable)
 			}
 		}
 		n.restart(t, nil)
@@ -183,8 +183,8 @@ func TestLogIsTrimmedByBytes(t *testing.T) {
 		}
 		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
 		s := n.Status()
-		if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
-			t.Errorf("the log is %d..%d, want it cut to three quarters", s.LogFirst, s.LogLast)
+		if n.logFirst() == 1 || s.LogLast-n.logFirst() < 50 {
+			t.Errorf("the log is %d..%d, want it cut to three quarters", n.logFirst(), s.LogLast)
 		}
 		n.mustHaveNoLogGap(t)
 	})

@@ -117,7 +117,7 @@ func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 			f.waitSettled()
 		}
 
-		if first := f.leader().Status().LogFirst; first <= 1 {
+		if first := f.leader().logFirst(); first <= 1 {
 			t.Errorf("the log begins at %d: no scrub has run", first)
 		}
 		if _, _, installed := f.server("n3").node().data.StateDir.Received(); installed {
@@ -206,7 +206,7 @@ func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 		}
 
 		time.Sleep(scrubPeriod * 3 / 4)
-		if first := n.Status().LogFirst; first > next {
+		if first := n.logFirst(); first > next {
 			t.Errorf("soon after the backup, the log begins at %d, want at most %d", first, next)
 		}
 

@@ -84,9 +84,9 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 			n.mustHavePassports(t, q)
 		}
 
-		before := n.Status().LogFirst
+		before := n.logFirst()
 		scrub(t, n) // nothing was erased since, which the node remembers across the restart
-		if got := n.Status().LogFirst; got != before {
+		if got := n.logFirst(); got != before {
 			t.Errorf("a second scrub truncated the log from %d to %d", before, got)
 		}
 	})
@@ -98,7 +98,7 @@ func scrub(t *testing.T, n *node) {
 	if err := n.Scrub(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := n.Status().Scrubbed, n.st.ErasureIndex(); got != want {
+	if got, want := n.data.Scrubbed(), n.st.ErasureIndex(); got != want {
 		t.Errorf("scrubbed up to %d, want %d", got, want)
 	}
 }

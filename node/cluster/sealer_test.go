@@ -48,7 +48,7 @@ func (n *node) sealed() bool {
 // between.
 func (n *node) waitIdle(t testing.TB) {
 	t.Helper()
-	testkit.Eventually(t, "the journal is sealed", func() bool { return n.sealed() && n.Status().UnderWay == 0 })
+	testkit.Eventually(t, "the journal is sealed", func() bool { return n.sealed() && len(n.writes.proposer.slots) == 0 })
 }
 
 // mustSeal waits until the journal of every node ends in a seal.

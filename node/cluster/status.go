@@ -39,16 +39,13 @@ type Status struct {
 	Applied uint64 // index up to which the state shows all entries
 	Durable uint64 // index up to which the state survives a crash without the log
 
-	LogFirst, LogLast uint64
-	LogBytes          int64         // of the entries; estimated for entries from before the start
-	LogStalled        time.Duration // how long the current write to the log has taken so far
-	LogFull           bool          // the last write found the disk full
-	Scrubbed          uint64        // index up to which erased data has left all files
-	ErasurePending    time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
-	Free              uint64        // free bytes of the file system, at most a second old
+	LogLast        uint64
+	LogBytes       int64         // of the entries; estimated for entries from before the start
+	LogStalled     time.Duration // how long the current write to the log has taken so far
+	ErasurePending time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
+	Free           uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
-	UnderWay          int    // batches in flight
 	Queued            int    // commands waiting for a batch
 
 	// Staleness is the age of this node's state: everything that was acknowledged that long ago is in it. While Fresh is false,
@@ -94,7 +91,6 @@ func (c *Cluster) Status() Status {
 
 	_ = c.writes.CheckSpace() // refreshes the measurement
 	durable, _ := c.data.State.DurableIndex()
-	logFirst, _ := c.data.Log.FirstIndex()
 	proposer := c.writes.proposer
 
 	s := Status{
@@ -106,19 +102,15 @@ func (c *Cluster) Status() Status {
 		Applied: c.machine.Applied(),
 		Durable: durable,
 
-		LogFirst:   logFirst,
 		LogLast:    c.raft.LastIndex(),
 		LogBytes:   c.data.Log.Bytes(),
 		LogStalled: c.data.Log.Stalled(),
-		LogFull:    c.data.Log.Full(),
-		Scrubbed:   c.data.Scrubbed(),
 		Free:       c.writes.space.Free(),
 
 		ErasurePending: c.scrubber.Pending(),
 
 		Batches:  proposer.batches.Load(),
 		Commands: proposer.commands.Load(),
-		UnderWay: len(proposer.slots),
 		Queued:   len(proposer.queue),
 
 		HealthFaults:     c.health.Assess().All(),

@@ -148,8 +148,8 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		if batches*4 > commands {
 			t.Errorf("%d commands went out in %d batches, want at least 4 in each", commands, batches)
 		}
-		if s.UnderWay != 0 || s.Queued != 0 {
-			t.Errorf("%d batches and %d commands left behind, want none", s.UnderWay, s.Queued)
+		if len(n.writes.proposer.slots) != 0 || s.Queued != 0 {
+			t.Errorf("%d batches and %d commands left behind, want none", len(n.writes.proposer.slots), s.Queued)
 		}
 	})
 }

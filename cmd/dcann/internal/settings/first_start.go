@@ -28,8 +28,8 @@ func (s *Settings) SignOfPast(ctx context.Context) string {
 // signOfPast also returns how to remove the sign.
 func (s *Settings) signOfPast(ctx context.Context, backupDir string) (sign, remedy string) {
 	var signs, remedies []string
-	if path := s.Marker.Find(); path != "" {
-		signs = append(signs, path+" shows that it has run before")
+	if paths := s.Marker.Existing(); len(paths) > 0 {
+		signs = append(signs, paths[0]+" shows that it has run before")
 		remedies = append(remedies, "delete that file")
 	}
 

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
-	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
@@ -21,7 +20,6 @@ type Coordinator struct {
 	Life        *lifecycle.Lifetime
 	Raft        TransferRaft
 	AddressOf   func(name string) (address string, known bool)
-	Reports     *report.Table
 	Health      Health
 	Contacts    Contacts
 	Clocks      Clocks

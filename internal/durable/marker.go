@@ -1,0 +1,31 @@
+package durable
+
+import (
+	"os"
+	"slices"
+)
+
+// Marker is a file whose existence records a fact. It lists the paths at which the file may be.
+type Marker []string
+
+// Existing returns the paths at which the file exists.
+func (m Marker) Existing() []string {
+	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
+		_, err := os.Lstat(path)
+		return err != nil
+	})
+}
+
+// Write creates the file, unless it exists. It tries each path, because some directories are read-only.
+func (m Marker) Write(text string) (err error) {
+	if len(m.Existing()) > 0 {
+		return nil
+	}
+
+	for _, path := range m {
+		if err = Replace(path, []byte(text), 0o644); err == nil {
+			break
+		}
+	}
+	return err
+}
