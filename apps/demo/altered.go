@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -16,43 +14,41 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// forgedURL is as long as newVaultURL, so that it fits into the same rows.
+// forgedURL is as long as archiveURL, so that it fits into the same rows.
 const forgedURL = "https://data.thief.example/"
 
-func (s *story) alteredStoreIsCaught(ctx context.Context) error {
-	n := s.killed
-	config, err := s.fleet.ReadNode(n.config)
-	if err != nil {
+// storeIsAltered sets $archive.
+func (s *faultScenes) storeIsAltered(ctx context.Context) error {
+	if err := s.servers.register(ctx, "archive", "Photo Archive", home, "--role provider --endpoint "+archiveURL); err != nil {
 		return err
 	}
 
-	s.tell(fmt.Sprintf("An intruder on the machine of %s stops the node, writes another address for the vault\n"+
-		"into its store, and starts it again. A client that does not verify is sent to the thief.", n.name))
-	if err := n.alter(ctx, config.Data, newVaultURL, forgedURL); err != nil {
+	n := s.servers.nodesOf(home)[2]
+	s.sh.vars["node"] = n.url
+	const resolve = "resolve --registry $node $archive"
+	if err := s.sh.runAll(ctx, "prove --registry $node $archive"+patiently); err != nil { // waits until this node has the record
 		return err
 	}
 
-	believed, _ := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, string(s.provider))
-	s.tell("With the trust file, the same command verifies the answer, and refuses it.")
-	verified, refusal := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, "--trust", filepath.Join(s.dir, "trust.txt"),
-		string(s.provider))
-
-	s.tell("The operator repairs the store.")
-	mending, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // also if the story is interrupted
-	defer cancel()
-	if err := n.alter(mending, config.Data, forgedURL, newVaultURL); err != nil {
+	if err := n.alter(ctx, archiveURL, forgedURL); err != nil {
+		return err
+	}
+	if err := s.sh.expect(ctx, patiently, resolve, forgedURL); err != nil {
+		return err
+	}
+	if err := s.sh.expectError(ctx, " --wallet $dir/company"+patiently, resolve+" --trust $dir/trust.txt", registry.Unverifiable); err != nil {
 		return err
 	}
 
-	caught := errors.Is(refusal, registry.Unverifiable) && !strings.Contains(verified, forgedURL)
-	return s.expect(strings.Contains(believed, forgedURL) && caught, "the thief's address from the node, and a refusal of its proof")
+	s.sh.print("# The operator repairs the store.")
+	return n.alter(ctx, forgedURL, archiveURL)
 }
 
 // alter stops the node, replaces a text in all rows of its state, and starts it again.
-func (n *process) alter(ctx context.Context, data, old, forged string) error {
+func (n *process) alter(ctx context.Context, old, forged string) error {
 	n.signal(syscall.SIGTERM, patience)
 
-	dir, err := fsm.OpenDir(vfs.Default, data)
+	dir, err := fsm.OpenDir(vfs.Default, filepath.Join(filepath.Dir(n.config), "data"))
 	if err != nil {
 		return err
 	}
@@ -64,11 +60,7 @@ func (n *process) alter(ctx context.Context, data, old, forged string) error {
 	if err := errors.Join(replaceAll(db, []byte(old), []byte(forged)), db.Flush(), db.Close()); err != nil {
 		return err
 	}
-
-	if err := n.start(); err != nil {
-		return err
-	}
-	return n.wait(ctx)
+	return start(ctx, n)
 }
 
 func replaceAll(db *pebble.DB, old, forged []byte) error {

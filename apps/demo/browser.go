@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/dcann/dcann/internal/retry"
 )
+
+// maxAnswer limits how much is read of a response, in bytes.
+const maxAnswer = 1 << 20
 
 // browser sends Alice's HTTP requests, and keeps her cookies.
 type browser struct {
@@ -64,6 +68,19 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 func (b *browser) await(ctx context.Context, url string, want int) (string, error) {
 	return retry.Do(ctx, retry.Policy{For: patience, First: 100 * time.Millisecond}, func() (string, error) {
 		return b.fetch(ctx, url, want)
+	})
+}
+
+// awaitText is await for a response of any status that has all the texts.
+func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (string, error) {
+	return retry.Do(ctx, retry.Policy{For: patience, First: 100 * time.Millisecond}, func() (string, error) {
+		body, err := b.fetch(ctx, url, http.StatusOK)
+		for _, want := range texts {
+			if !strings.Contains(body, want) {
+				return "", errors.Join(err, fmt.Errorf("the demo expected %.100s at %s, got %.1000s", want, url, body))
+			}
+		}
+		return body, nil
 	})
 }
 

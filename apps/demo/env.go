@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/text"
 )
 
 // envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
@@ -56,14 +57,14 @@ func writeEnv(sh *shell, file string) error {
 		return err
 	}
 
-	var text strings.Builder
-	text.WriteString(envHead)
-	fmt.Fprintf(&text, envGuard, os.Getpid())
+	var script strings.Builder
+	script.WriteString(envHead)
+	fmt.Fprintf(&script, envGuard, os.Getpid())
 	for _, v := range envVariables {
-		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(sh.expand(v[1])))
+		fmt.Fprintf(&script, "%s=%s\n", v[0], text.ShellWord(sh.expand(v[1])))
 	}
-	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
-	return publishSettings(sh, file, []byte(text.String()))
+	script.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
+	return publishSettings(sh, file, []byte(script.String()))
 }
 
 func writeEnvJSON(sh *shell, file string) error {
@@ -133,6 +134,3 @@ func removeOldSettings(file, head string) error {
 	}
 	return os.Remove(file)
 }
-
-// quoted returns text as one word for a shell.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 
+	"github.com/dcann/dcann/internal/text"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -92,13 +93,13 @@ func (h *handover) invite(file string) error {
 	explorer := "http://" + localhost(h.sh.vars["explorer"]) + "/explorer/"
 	node := h.sh.vars["registry"] + "/"
 
-	text := closingHead
+	closing := closingHead
 	if alice := h.sh.vars["alice"]; alice != "" { // without the story, there is no Alice
-		text += fmt.Sprintf(closingLookup, explorer, alice, h.sh.vars["resolver"], alice)
+		closing += fmt.Sprintf(closingLookup, explorer, alice, h.sh.vars["resolver"], alice)
 	}
-	text += fmt.Sprintf(closingRegistry, explorer, node+"docs/", node)
-	text += fmt.Sprintf(closingApps, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["orders"], quoted(file))
-	fmt.Fprint(h.sh.out, text)
+	closing += fmt.Sprintf(closingRegistry, explorer, node+"docs/", node)
+	closing += fmt.Sprintf(closingApps, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["orders"], text.ShellWord(file))
+	fmt.Fprint(h.sh.out, closing)
 	return nil
 }
 

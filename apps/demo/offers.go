@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/shop"
 )
 
-// useScenes end the long story with an offer, an identity link (links.go) and a comparison (compare.go).
+// useScenes are the long story's applications: an offer, an identity link (links.go) and a comparison (compare.go).
 type useScenes struct {
 	sh      *shell
 	browser *browser

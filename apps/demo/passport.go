@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// passportScenes begin the short story with the registry's main job: a passport leads to a vault, also when a node fails.
+// passportScenes begin both stories with the registry's main job: a passport leads to a vault, also when a node fails.
 type passportScenes struct {
 	sh      *shell
 	browser *browser
@@ -118,7 +118,7 @@ func (s *passportScenes) companyResolves(ctx context.Context) error {
 // leaderIsKilled starts the node again only after the other two have made and proved her change.
 func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 	cluster := *s.servers.fleet
-	cluster.nodes = slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *process) bool { return strings.HasPrefix(n.name, abroad) })
+	cluster.nodes = s.servers.nodesOf(home)
 	killed, err := cluster.leader(ctx)
 	if err != nil {
 		return err

@@ -25,24 +25,20 @@ const minFree = "32MiB"
 type process struct {
 	name   string
 	config string // its node.yaml
-	http   string // address to listen on; empty: the one in config
 	ready  string // file
 	log    string // file
 	env    []string
 	args   []string // further ones
 
-	url, admin string // set once it answers
-	cmd        *exec.Cmd
-	ended      chan struct{} // closed when the process has ended
+	url   string // set once it answers
+	cmd   *exec.Cmd
+	ended chan struct{} // closed when the process has ended
 }
 
 // command returns the arguments of dcann.
 func (n *process) command() (args []string) {
 	if n.config != "" {
 		args = []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}
-	}
-	if n.http != "" {
-		args = append(args, "--http", n.http)
 	}
 	return append(args, n.args...)
 }
@@ -113,8 +109,6 @@ func (n *process) wait(ctx context.Context) error {
 			return err
 		}
 		n.url = r.HTTP
-		n.admin = r.Admin
-		n.http = strings.TrimPrefix(r.HTTP, "http://") // a restart uses the same address
 		return nil
 	}
 }

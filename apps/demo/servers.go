@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,17 +23,29 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// servers starts the parties of a grantStory: two registries under a root zone, two vaults, a shop, and further ones
+// servers starts the parties of a story: two registries under a root zone, two vaults, a shop, and further ones
 // as the scenes need them.
 type servers struct {
 	sh      *shell
 	browser *browser // to wait until a server answers
 	fleet   *fleet   // nodes has the two registries, others the gates, the wallet and the explorer
 	env     []string // of these processes
+
+	policyAbroad string // further flags of dcann cluster init for that country
 }
 
-// home is the country of Alice and the shop. The vaults are abroad.
-const home = string(node.DefaultDevCountry)
+// The countries. Alice and the shop are at home, and the vaults are abroad.
+const (
+	home   = string(node.DefaultDevCountry)
+	abroad = "xy"
+)
+
+// nodesOf returns the nodes of a country.
+func (s *servers) nodesOf(country string) []*process {
+	return slices.DeleteFunc(slices.Clone(s.fleet.nodes), func(n *process) bool {
+		return filepath.Dir(filepath.Dir(n.config)) != s.sh.path(country)
+	})
+}
 
 // open starts the countries, that of Alice on so many nodes, and the shop. stop ends all servers of the story.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
@@ -82,8 +95,18 @@ func (s *servers) startCountries(ctx context.Context, listen string, nodes int) 
 	if err := start(ctx, s.fleet.nodes...); err != nil {
 		return err
 	}
-	for url := range strings.SplitSeq(s.sh.expand("$xz,$xy"), ",") { // a node names another country only once it follows the zone
-		if _, err := s.browser.await(ctx, url+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
+	return s.awaitZone(ctx) // a node names another country only once it follows the zone
+}
+
+// awaitZone waits until all nodes serve the newest zone.
+func (s *servers) awaitZone(ctx context.Context) error {
+	newest, err := os.ReadFile(filepath.Join(s.sh.vars["zone"], federation.TimestampFile))
+	if err != nil {
+		return err
+	}
+
+	for url := range strings.SplitSeq(s.sh.expand("$xz,$xy"), ",") {
+		if _, err := s.browser.awaitText(ctx, url+wire.PathZone+federation.TimestampFile, strings.TrimSpace(string(newest))); err != nil {
 			return err
 		}
 	}
@@ -97,6 +120,10 @@ const addressesOfNode = 3
 // listen. It sets the variable code to the URLs of all nodes.
 func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
 	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost %s", code, withoutSocket)
+	if code == abroad {
+		found += s.policyAbroad
+	}
+
 	var urls, operators []string
 	for at := range slices.Chunk(free, addressesOfNode) {
 		name := fmt.Sprintf("n%d", len(urls)+1)

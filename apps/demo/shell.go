@@ -2,11 +2,14 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/dcann/dcann/registry"
 )
 
 // shell runs dcann commands that are written as lines for a shell. So what a story prints is what it runs.
@@ -59,12 +62,42 @@ func (sh *shell) runAll(ctx context.Context, lines ...string) error {
 
 // alice prints commands, and runs them with her wallet.
 func (sh *shell) alice(ctx context.Context, lines ...string) error {
+	return sh.tell(ctx, asAlice, lines...)
+}
+
+// tell prints commands, and runs them with further flags.
+func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error {
 	for _, line := range lines {
 		sh.print("$ dcann " + line)
-		if _, err := sh.run(ctx, line+asAlice); err != nil {
+		if _, err := sh.run(ctx, line+flags); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// expect is tell for one command. It also prints the output, which must contain want.
+func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
+	sh.print("$ dcann " + line)
+	out, err := sh.run(ctx, line+flags)
+	if err != nil {
+		return err
+	}
+
+	sh.print(out)
+	if !strings.Contains(out, want) {
+		return fmt.Errorf("the demo expected %q in the output", want)
+	}
+	return nil
+}
+
+// expectError is tell for one command that must fail. It prints the error.
+func (sh *shell) expectError(ctx context.Context, flags, line string, want registry.Kind) error {
+	err := sh.tell(ctx, flags, line)
+	if !errors.Is(err, want) {
+		return fmt.Errorf("the demo expected an error of the kind %s, got %v", want, err)
+	}
+	sh.print(fmt.Sprintf("dcann: %s: %v", want, errors.Unwrap(err)))
 	return nil
 }
 

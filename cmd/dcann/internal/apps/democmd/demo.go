@@ -10,12 +10,10 @@ import (
 	"github.com/dcann/dcann/apps/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/setting"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // NewCommand returns dcann demo.
@@ -39,11 +37,10 @@ directory has shell settings, a connector's issuer and secrets for your own web 
 --no-story starts in a few seconds: it skips the story and the attestor, and runs one node per
 country.
 
---full plays the registry's story instead, on three nodes, with a curl command for each step. A
-provider is accredited, a passport is created, the leader is killed, a stolen passport is recovered,
-and a tampered node is detected. A board admits a second country, which is cut off and suspended,
-and a passport moves out of it. Finally, Alice accepts an offer, shows a verified phone number, and
-compares herself with synthetic peers.
+--full plays a longer story instead, which begins in the same way. A stolen passport is recovered,
+and an altered proof and a tampered node are detected. Alice accepts an offer, shows a verified
+phone number, and compares herself with synthetic peers. Finally, a country is cut off and
+suspended, and a passport moves out of it.
 
 No data leaves this machine, and nothing is kept without --data.`,
 		Example: `  dcann demo
@@ -70,19 +67,10 @@ No data leaves this machine, and nothing is kept without --data.`,
 			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
 		}
 
-		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Now: s.Now,
-			Variables: serverVariables(s), ReadNode: nodeconfig.ReadConfig, ReadKey: readKey(s)}, o)
+		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Variables: serverVariables(s)}, o)
 	}
 	c.AddCommand(newLoginCommand(s))
 	return c
-}
-
-// readKey returns a function that finds a key as a command does.
-func readKey(s *program.Session) func(string) (jws.PrivateKey, error) {
-	return func(name string) (jws.PrivateKey, error) {
-		signer, err := s.Keyring().Key(name)
-		return signer.PrivateKey, err
-	}
 }
 
 // serverVariables returns the environment of the demo's servers. The settings of this process are not meant for them.
