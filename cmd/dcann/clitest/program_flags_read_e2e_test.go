@@ -219,7 +219,8 @@ func (i sourceFirst) Import(path string) (*types.Package, error) {
 }
 
 // seesSession matches the packages that can read a global flag.
-var seesSession = regexp.MustCompile(`/dcann/(cmd/dcann|internal/backups|internal/keyring|node/provision|node/restore)(/|$)`)
+var seesSession = regexp.MustCompile(`/dcann/(cmd/dcann|apps/gate/gatebackups|` +
+	`internal/backups|internal/keyring|node/provision|node/restore)(/|$)`)
 
 // loadCallGraph type-checks those packages from source.
 func loadCallGraph(t *testing.T) callGraph {

@@ -81,7 +81,9 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	}
 
 	h := &hardwareSite{workspace: newWorkspace(t)}
-	h.nodeUID = 0 // all servers share one agent, which serves only its own user
+	h.must(os.Remove(filepath.Join(h.dir, "bin", "dcann")))
+	h.must(os.Symlink(bothBuilds(t), filepath.Join(h.dir, "bin", "dcann"))) // the laptop also runs applications
+	h.nodeUID = 0                                                           // all servers share one agent, which serves only its own user
 	h.export("MODULE", h.mustRun("realpath /usr/lib/softhsm/libsofthsm2.so"))
 	h.export("SOFTHSM2_CONF", filepath.Join(h.dir, "softhsm2.conf"))
 	h.export("SSH_AUTH_SOCK", filepath.Join(h.dir, "agent.sock"))

@@ -77,7 +77,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 }
 
 func startIdentityScene(t *testing.T) identityScene {
-	s := identityScene{Site: sitetest.New(t)}
+	s := identityScene{Site: newSite(t)}
 	s.nodes = s.InitCluster("xa", 3)
 	s.Env = append(s.Env, "DCANN_REGISTRY="+strings.Join(s.nodes, ","))
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {

@@ -33,7 +33,7 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 func TestJoinAndRemovalLogNoWarning(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := sitetest.New(t)
+	s := newSite(t)
 	s.Env = append(s.Env, "DCANN_ELECTION_TIMEOUT=2s") // the machine may be busy
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {

@@ -6,6 +6,8 @@
 // A workspace is the operator's laptop. Each of its servers is a network and mount namespace with the host name, the user and the
 // paths of production, so the pages' commands run as they stand. The scripts in testdata stand in for ssh, scp, systemctl and
 // apt-get. scripts/release checks the real packages and units. The scenarios that type no page's commands use package sitetest.
+//
+// All that the registry does runs on its own build, with the tag registry. Only the applications use the whole program.
 package runbook
 
 import (

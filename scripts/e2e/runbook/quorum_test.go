@@ -105,7 +105,7 @@ func (c *auditedCountry) expectNewProof() {
 func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := sitetest.New(t)
+	s := newSite(t)
 	c := newAuditedCountry(s)
 	s.Run("zone key --out daily.pem")
 	c.writeEntry("--add-accreditation-key daily.pem")
@@ -129,7 +129,7 @@ func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := sitetest.New(t)
+	s := newSite(t)
 	c := newAuditedCountry(s)
 	for server, address := range c.auditors {
 		line := s.StopServer("audit-"+server, syscall.SIGTERM)
@@ -187,7 +187,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := sitetest.New(t)
+	s := newSite(t)
 	c := newAuditedCountry(s)
 	c.lose("n2")
 	c.lose("n3")

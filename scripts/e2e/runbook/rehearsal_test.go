@@ -47,7 +47,7 @@ type production struct {
 
 func startProduction(t *testing.T) *production {
 	database := storagetest.Postgres(t)
-	p := &production{Site: sitetest.New(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
+	p := &production{Site: newSite(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
 	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 
 	p.Save("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+

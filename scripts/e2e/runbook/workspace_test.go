@@ -42,7 +42,7 @@ type workspace struct {
 	env     []string // further variables for all processes
 }
 
-// newWorkspace makes a workspace without servers. tags are the build tags of its program.
+// newWorkspace makes a workspace without servers. Its program is the registry's own build, with further tags.
 func newWorkspace(t *testing.T, tags ...string) *workspace {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -61,7 +61,7 @@ func newWorkspace(t *testing.T, tags ...string) *workspace {
 		}
 	})
 
-	d := &workspace{t: t, dir: dir, dcann: proc.Binary(t, tags...), nodeUID: 64123, servers: map[string]*server{}}
+	d := &workspace{t: t, dir: dir, dcann: registryBuild(t, tags...), nodeUID: 64123, servers: map[string]*server{}}
 	d.must(os.Chmod(dir, 0o755))
 	d.installPrograms(filepath.Join(dir, "bin"), "ssh", "scp", "boot")
 	d.must(os.Symlink(testdata("proxy.cfg"), filepath.Join(dir, "proxy.cfg")))

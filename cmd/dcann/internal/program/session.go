@@ -35,6 +35,7 @@ type Session struct {
 	Command Command  // the command that runs
 
 	Variables []string // of the environment, which this or another command reads
+	Absent    []string // the commands that this build lacks, such as "strand move"
 
 	Registry    string        // --registry
 	CA          string        // --ca

@@ -1,3 +1,5 @@
+//go:build !registry
+
 package root
 
 import (
@@ -21,7 +23,10 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	}
 
 	s := &program.Session{}
-	for _, commands := range [][]*cobra.Command{serverCommands(s), walletHostCommands(s)} {
+	servers := new(cobra.Command)
+	servers.AddCommand(serverCommands(s)...)
+	addApplicationServers(s, servers)
+	for _, commands := range [][]*cobra.Command{servers.Commands(), walletHostCommands(s)} {
 		var names []string
 		for _, c := range commands {
 			names = append(names, c.Name())
@@ -30,5 +35,40 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 		if want := strconv.Quote(strings.Join(names, " ")); !strings.Contains(string(source), want) {
 			t.Errorf("servers_windows.go does not have the list %s", want)
 		}
+	}
+}
+
+// The registry's own build names the whole program for each command that it lacks. It must know them all.
+func TestRegistryBuildListsAllApplicationCommands(t *testing.T) {
+	t.Parallel()
+	s := &program.Session{}
+	root := new(cobra.Command)
+	root.AddCommand(serverCommands(s)...)
+	for _, build := range clientCommands {
+		root.AddCommand(build(s))
+	}
+
+	own := map[*cobra.Command][]*cobra.Command{root: slices.Clone(root.Commands())}
+	for _, group := range root.Commands() {
+		own[group] = slices.Clone(group.Commands())
+	}
+	addApplications(s, root, true)
+
+	var added []string
+	for group, before := range own {
+		for _, c := range group.Commands() {
+			if !slices.Contains(before, c) {
+				added = append(added, strconv.Quote(strings.TrimSpace(c.CommandPath())))
+			}
+		}
+	}
+	slices.Sort(added)
+
+	source, err := os.ReadFile("registry.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "{ " + strings.Join(added, ", ") + ", }"; !strings.Contains(strings.Join(strings.Fields(string(source)), " "), want) {
+		t.Errorf("registry.go does not have the list %s", want)
 	}
 }

@@ -9,13 +9,15 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// The names of the commands in servers_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
+// The names of the commands in servers_unix.go and apps_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
 const (
 	serverNames     = "attestor audit backup bench cluster coalition config connector country demo evidence gate policy resolver restore serve systemd-unit witness zone"
 	walletHostNames = "files serve"
 )
 
 func serverCommands(*program.Session) []*cobra.Command { return absent(serverNames) }
+
+func addApplicationServers(*program.Session, *cobra.Command) {} // serverNames has them
 
 func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 

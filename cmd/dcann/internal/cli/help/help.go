@@ -52,7 +52,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 {
+			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // such a command stands for a group that this build lacks
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()

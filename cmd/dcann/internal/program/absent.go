@@ -1,0 +1,23 @@
+package program
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// NoteAbsent returns a hint if the texts mention commands that this build lacks, or else nil.
+func (s *Session) NoteAbsent(texts ...string) []string {
+	if s.Absent == nil {
+		return nil
+	}
+
+	text := strings.Join(strings.Fields(strings.Join(texts, " ")), " ")
+	named := regexp.MustCompile(`\bdcann (`+strings.Join(s.Absent, "|")+`)\b`).FindAllString(text, -1)
+	if named == nil {
+		return nil
+	}
+	slices.Sort(named)
+	return []string{"For " + strings.Join(slices.Compact(named), ", ") + ", install the whole program, " +
+		"which is built without -tags registry."}
+}

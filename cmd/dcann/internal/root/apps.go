@@ -1,0 +1,70 @@
+//go:build !registry
+
+package root
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/holdercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/shapecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/passportcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+)
+
+// addApplications adds the applications' commands to the registry's. registry.go has their names. Unless whole is set, it adds
+// only what s.Args may need.
+func addApplications(s *program.Session, root *cobra.Command, whole bool) {
+	for name, build := range applicationClients {
+		if whole || slices.Contains(s.Args, name) {
+			root.AddCommand(build(s))
+		}
+	}
+
+	for _, group := range root.Commands() {
+		switch group.Name() {
+		case "passport":
+			group.AddCommand(holdercmd.NewPassportCloseCommand(s))
+		case "strand":
+			group.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
+		}
+	}
+	if whole {
+		addApplicationServers(s, root)
+	}
+}
+
+// applicationClients make the applications' top-level commands that every system has.
+var applicationClients = map[string]func(*program.Session) *cobra.Command{
+	"wallet":     newWalletGroup,
+	"vault":      holdercmd.NewVaultCommand,
+	"grant":      holdercmd.NewGrantCommand,
+	"receipts":   holdercmd.NewReceiptsCommand,
+	"link":       holdercmd.NewLinkCommand,
+	"owed":       holdercmd.NewOwedCommand,
+	"offer":      newOfferGroup,
+	"wish":       holdercmd.NewWishCommand,
+	"compare":    holdercmd.NewCompareCommand,
+	"vocabulary": companycmd.NewVocabularyCommand,
+	"shape":      shapecmd.NewCommand,
+	"request":    companycmd.NewRequestCommand,
+	"fetch":      companycmd.NewFetchCommand,
+	"token":      companycmd.NewTokenCommand,
+	"attest":     companycmd.NewAttestCommand,
+}
+
+func newWalletGroup(s *program.Session) *cobra.Command {
+	c := holdercmd.NewWalletCommand(s)
+	c.AddCommand(walletHostCommands(s)...)
+	return c
+}
+
+func newOfferGroup(s *program.Session) *cobra.Command {
+	c := companycmd.NewOfferCommand(s)
+	c.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
+	return c
+}
+
+func newVaults() passportcmd.Vaults { return new(holdercmd.Access) }

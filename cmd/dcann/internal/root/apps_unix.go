@@ -1,0 +1,52 @@
+//go:build unix && !registry
+
+package root
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/attestorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/coalitioncmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/connectorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/democmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/gatecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/gateinitcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/holdersbench"
+	"github.com/dcann/dcann/cmd/dcann/internal/apps/webwalletcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/cmd/dcann/internal/settings"
+)
+
+// What the applications give to dcann config and dcann backup show.
+var (
+	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.Wallet, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
+	showGateBackup      = gatecmd.ShowBackup
+	showConnectorBackup = connectorcmd.ShowBackup
+)
+
+// addApplicationServers adds the commands that run an application's server, or operate one.
+func addApplicationServers(s *program.Session, root *cobra.Command) {
+	demo := democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+		return again(ctx, s, stdout, args...)
+	})
+	gate := gatecmd.NewCommand(s, gateinitcmd.NewCommand(s))
+	root.AddCommand(demo, gate, attestorcmd.NewCommand(s), coalitioncmd.NewCommand(s), connectorcmd.NewCommand(s))
+
+	bench, _, _ := root.Find([]string{"bench"})
+	bench.AddCommand(holdersbench.NewMembersCommand(s), holdersbench.NewCustomersCommand(s))
+}
+
+func walletHostCommands(s *program.Session) []*cobra.Command {
+	return []*cobra.Command{webwalletcmd.NewWalletCommand(s), webwalletcmd.NewWalletFilesCommand(s)}
+}
+
+// again runs another command in this process, with this output and without the environment's settings. Its
+// messages are dropped, and its error is returned. It waits long for a proof, since the demo may run on a busy machine.
+func again(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
+	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
+		Version: s.Version, Env: map[string]string{program.Variable("proof-wait"): "2m"}})
+}
