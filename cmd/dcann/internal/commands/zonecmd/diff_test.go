@@ -27,9 +27,9 @@ func TestDiffShowsEveryField(t *testing.T) {
 	}
 
 	for name, field := range fields {
-		before := diff(p, nil)
+		before := p.Changes(nil)
 		changeValue(t, field)
-		if slices.Equal(diff(p, nil), before) {
+		if slices.Equal(p.Changes(nil), before) {
 			t.Errorf("the diff does not show a change of %s", name)
 		}
 	}

@@ -1,0 +1,93 @@
+package board
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/federation"
+)
+
+// Warnings returns what the members should know besides the Changes. p must have passed Check.
+func (p *Proposal) Warnings(base *federation.Zone) []string {
+	lines := slices.Concat(quorumWarnings(p.Countries, base), accreditationWarnings(p.Countries, base))
+	_, isValid := p.drafts(base) // by the key of each member who has signed
+	for _, key := range slices.Sorted(maps.Keys(isValid)) {
+		if !isValid[key] {
+			lines = append(lines, fmt.Sprintf(
+				"WARNING: the signature of %.80q does not count: was the proposal changed after it?", key))
+		}
+	}
+	return lines
+}
+
+// accreditationWarnings has a line for each accreditation key that leaves the zone. Clients refuse a country whose policy lists
+// such a key, and a board that signs offline cannot see the policy. It also has a line for each key that arrives with a new log,
+// because a restore may have lost the withdrawal of that key.
+func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
+	if base == nil {
+		return nil
+	}
+
+	for _, c := range cs.Countries {
+		before := base.Find(c.Code)
+		if before == nil || !c.Serves() || changesOperator(before, &c) {
+			continue
+		}
+		for _, key := range before.Accreditation {
+			if !slices.Contains(c.Accreditation, key) {
+				s.add("WARNING: %s loses the accreditation key %s: while its policy lists that key, none of its passports will resolve. "+
+					"Before you sign, have its operator withdraw the key, and check accreditationKeys at the registry's "+
+					"/.well-known/dcann-registry", c.Code, key)
+			}
+		}
+
+		for _, key := range c.Accreditation {
+			if !slices.Contains(before.Accreditation, key) && changesLog(before, &c) {
+				s.add("WARNING: %s gains the accreditation key %s together with a new log: a restore may have brought back a withdrawn key. "+
+					"Before you sign, have its operator resubmit the lost policies, and confirm that this key is theirs", c.Code, key)
+			}
+		}
+	}
+	return s
+}
+
+// changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed. A key
+// that was a successor before is not a new operator's. Nor is a listed key, unless it comes with a new host: the previous
+// operator may have listed it as a spare.
+func changesOperator(before, after *federation.Country) bool {
+	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
+		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })
+		hasOldHost := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return hostOf(old) == hostOf(l) })
+		isOwn := hasOldHost && slices.Contains(before.Accreditation, l.Successor)
+		return l.Successor != "" && !wasSuccessor && !isOwn
+	})
+}
+
+// changesLog reports whether a country signs a log under another name than before, as it does after a restore.
+func changesLog(before, after *federation.Country) bool {
+	old := currentOrigins(before)
+	return slices.ContainsFunc(currentOrigins(after), func(origin string) bool { return !slices.Contains(old, origin) })
+}
+
+// currentOrigins returns the names of the logs that a country signs.
+func currentOrigins(c *federation.Country) (origins []string) {
+	for _, l := range c.Logs {
+		if !l.Ended {
+			origins = append(origins, originOf(l))
+		}
+	}
+	return origins
+}
+
+// originOf returns the name of a log, whose key has the form ORIGIN+HASH+KEY.
+func originOf(l federation.Log) string {
+	origin, _, _ := strings.Cut(l.Key, "+")
+	return origin
+}
+
+func hostOf(l federation.Log) string {
+	host, _, _ := strings.Cut(l.Key, "/")
+	return host
+}
