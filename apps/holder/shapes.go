@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/registry/vault"
@@ -18,13 +19,6 @@ var nouns = map[string][2]string{
 	"name": {"name", "names"}, "email": {"e-mail address", "e-mail addresses"}, "address": {"postal address", "postal addresses"},
 	"purchase": {"purchase", "purchases"}, "transaction": {"bank transaction", "bank transactions"},
 	"listening": {"play of music", "plays of music"}, "viewing": {"viewing", "viewings"},
-}
-
-func counted(n int, noun [2]string) string {
-	if n == 1 {
-		return "1 " + noun[0]
-	}
-	return fmt.Sprintf("%d %s", n, noun[1])
 }
 
 // tally counts the records of one shape that a permission would expose.
@@ -101,18 +95,18 @@ func (t tally) repeats(record []byte) bool {
 func (t tally) words(name string) string {
 	noun, known := nouns[name]
 	if !known {
-		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", counted(t.unread, [2]string{"file", "files"}), name)
+		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", text.Counted(t.unread, "file", "files"), name)
 	}
 
-	text := counted(t.records, noun)
+	words := text.Counted(t.records, noun[0], noun[1])
 	if t.first != "" {
-		text += " since " + grant.MonthInWords(t.first)
+		words += " since " + grant.MonthInWords(t.first)
 	}
 	if t.bad > 0 {
-		text += ", and " + counted(t.bad, [2]string{"line that is no valid record", "lines that are no valid records"})
+		words += ", and " + text.Counted(t.bad, "line that is no valid record", "lines that are no valid records")
 	}
 	if t.unread > 0 {
-		text += ", and " + counted(t.unread, [2]string{"file", "files"}) + " that the wallet could not read"
+		words += ", and " + text.Counted(t.unread, "file", "files") + " that the wallet could not read"
 	}
-	return text
+	return words
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/bytesize"
+	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/internal/vfsutil"
 )
@@ -163,24 +164,8 @@ func makeEmptyDir(dir string) error {
 
 // isWithin reports whether path is dir or lies below it. Neither has to exist.
 func isWithin(path, dir string) bool {
-	relative, err := filepath.Rel(resolve(dir), resolve(path))
+	relative, err := filepath.Rel(hostfs.RealPath(dir), hostfs.RealPath(path))
 	return err == nil && filepath.IsLocal(relative)
-}
-
-// resolve returns the absolute path, and follows the links in the part of it that exists.
-func resolve(path string) string {
-	if absolute, err := filepath.Abs(path); err == nil {
-		path = absolute
-	}
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		return target
-	}
-
-	parent := filepath.Dir(path)
-	if parent == path {
-		return path
-	}
-	return filepath.Join(resolve(parent), filepath.Base(path))
 }
 
 // contentOf returns the paths in dir, except lost+found.

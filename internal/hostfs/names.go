@@ -74,3 +74,17 @@ func matches(pattern, name string) bool {
 	matched, err := filepath.Match(strings.ToUpper(pattern), strings.ToUpper(name))
 	return err == nil && matched
 }
+
+// RealPath returns an absolute path, with the symbolic links resolved in the part of it that exists.
+func RealPath(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(RealPath(parent), filepath.Base(path))
+	}
+	return path
+}

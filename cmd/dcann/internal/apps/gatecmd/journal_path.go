@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/hostfs"
 )
 
 // This file keeps the revocation journal out of the data directory. A restored copy of that directory would roll back the
@@ -71,20 +72,8 @@ func (r *role) journalIsBesideStore(s *settings.Settings) bool {
 	if r.stores.store != "" || s.Organisation().Country().UserAssigned() {
 		return false
 	}
-	below, err := filepath.Rel(realPath(s.Service.Data), realPath(filepath.Dir(r.revocationsPath(s))))
+	below, err := filepath.Rel(hostfs.RealPath(s.Service.Data), hostfs.RealPath(filepath.Dir(r.revocationsPath(s))))
 	return err == nil && filepath.IsLocal(below)
-}
-
-// realPath returns an absolute path, with the symbolic links resolved in the part of it that exists.
-func realPath(path string) string {
-	path, _ = filepath.Abs(path) // fails only without a working directory
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(realPath(parent), filepath.Base(path))
-	}
-	return path
 }
 
 func isAbsent(path string) bool {
