@@ -17,6 +17,9 @@ import (
 // maxAnswer limits how much is read of a response, in bytes.
 const maxAnswer = 1 << 20
 
+// polling is how the demo waits for a server, or for a refresh of a cache or of the zone.
+var polling = retry.Policy{For: patience, First: 20 * time.Millisecond, Max: 100 * time.Millisecond}
+
 // browser sends Alice's HTTP requests, and keeps her cookies.
 type browser struct {
 	sh     *shell
@@ -64,16 +67,14 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 	return text, err
 }
 
-// await is fetch for an answer that comes only after a refresh of a cache or of the zone.
+// await repeats fetch until it succeeds.
 func (b *browser) await(ctx context.Context, url string, want int) (string, error) {
-	return retry.Do(ctx, retry.Policy{For: patience, First: 100 * time.Millisecond}, func() (string, error) {
-		return b.fetch(ctx, url, want)
-	})
+	return retry.Do(ctx, polling, func() (string, error) { return b.fetch(ctx, url, want) })
 }
 
 // awaitText is await for a response of any status that has all the texts.
 func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (string, error) {
-	return retry.Do(ctx, retry.Policy{For: patience, First: 100 * time.Millisecond}, func() (string, error) {
+	return retry.Do(ctx, polling, func() (string, error) {
 		body, err := b.fetch(ctx, url, http.StatusOK)
 		for _, want := range texts {
 			if !strings.Contains(body, want) {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/dcann/dcann/apps/shop"
+	"github.com/dcann/dcann/internal/retry"
 )
 
 // useScenes are the long story's applications: an offer, an identity link (links.go) and a comparison (compare.go).
@@ -19,7 +19,7 @@ type useScenes struct {
 }
 
 // aliceAcceptsOffer waits for the offer, because the wallet's host collects it in its own time.
-func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
+func (s *useScenes) aliceAcceptsOffer(ctx context.Context) error {
 	if err := s.servers.startSites(ctx, "wallet"); err != nil {
 		return err
 	}
@@ -33,14 +33,15 @@ func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
 	s.sh.vars["host"] = s.servers.walletURL()
 	s.sh.vars["offer"] = shop.OfferID + "@" + strings.TrimPrefix(s.sh.vars["site"], "http://")
 	s.sh.print("$ dcann offer find")
-	var found string
-	for end := time.Now().Add(patience); !strings.Contains(found, s.sh.vars["offer"]); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			return fmt.Errorf("the demo expected the offer %s, got %q", s.sh.vars["offer"], found)
+	found, err := retry.Do(ctx, polling, func() (string, error) {
+		found, err := s.sh.run(ctx, "offer find"+asVisitor)
+		if err == nil && !strings.Contains(found, s.sh.vars["offer"]) {
+			err = fmt.Errorf("the demo expected the offer %s, got %q", s.sh.vars["offer"], found)
 		}
-		if found, err = s.sh.run(ctx, "offer find"+asVisitor); err != nil {
-			return err
-		}
+		return found, err
+	})
+	if err != nil {
+		return err
 	}
 
 	s.sh.print(found + "\n$ back=$(dcann offer accept --yes $offer)")

@@ -9,9 +9,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/dcann/dcann/apps/shop"
+	"github.com/dcann/dcann/internal/retry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -52,23 +52,16 @@ func (s *passportScenes) aliceFillsVault(ctx context.Context) (err error) {
 // resolveAlice asks the company's resolver until ok accepts its proved answer.
 func (s *passportScenes) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
 	s.sh.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		var r resolution
-		text, err := s.browser.await(ctx, urlOf(s.sh.vars["explorer"])+wire.PathIdentifiers+s.sh.vars["alice"], http.StatusOK)
+	return retry.Do(ctx, polling, func() (r resolution, _ error) {
+		text, err := s.browser.fetch(ctx, urlOf(s.sh.vars["explorer"])+wire.PathIdentifiers+s.sh.vars["alice"], http.StatusOK)
 		if err != nil {
 			return r, err
 		}
-		if err := json.Unmarshal([]byte(text), &r); err != nil {
-			return r, err
-		}
-
-		if r.Metadata.Proved != nil && ok(r) {
-			return r, nil
-		}
-		if time.Now().After(end) {
+		if json.Unmarshal([]byte(text), &r) != nil || r.Metadata.Proved == nil || !ok(r) {
 			return r, fmt.Errorf("the demo expected the holder's last change with its proof, got %s", text)
 		}
-	}
+		return r, nil
+	})
 }
 
 type resolution struct {
@@ -117,8 +110,7 @@ func (s *passportScenes) companyResolves(ctx context.Context) error {
 
 // leaderIsKilled starts the node again only after the other two have made and proved her change.
 func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
-	cluster := *s.servers.fleet
-	cluster.nodes = s.servers.nodesOf(home)
+	cluster := fleet{Env: s.servers.fleet.Env, nodes: s.servers.nodesOf(home)}
 	killed, err := cluster.leader(ctx)
 	if err != nil {
 		return err
