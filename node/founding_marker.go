@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A founding marker records that this node's registry has been founded (bootstrapped). It lives outside the data directory, so the
-// node can distinguish a lost disk or a wrong path from a first start. Founding the registry a second time would fork its log.
+// A founding marker records that this node's registry has been founded (bootstrapped). It lives outside the data directory, so
+// the node can distinguish a lost disk or a wrong path from a first start. Founding the registry a second time would fork its log.
 const markerText = "This node's registry was founded. " +
 	"While this file exists, the node founds no second one on an empty data directory.\n"
 

@@ -36,7 +36,8 @@ func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	if err := s.sh.expect(ctx, patiently, resolve, forgedURL); err != nil {
 		return err
 	}
-	if err := s.sh.expectError(ctx, " --wallet $dir/company"+patiently, resolve+" --trust $dir/trust.txt", registry.Unverifiable); err != nil {
+	const asCompany = " --wallet $dir/company" + patiently
+	if err := s.sh.expectError(ctx, asCompany, resolve+" --trust $dir/trust.txt", registry.Unverifiable); err != nil {
 		return err
 	}
 

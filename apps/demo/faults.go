@@ -52,7 +52,9 @@ func (s *faultScenes) bobRecovers(ctx context.Context) error {
 	if err := s.sh.expect(ctx, asBob, "passport history $bob", "undone"); err != nil {
 		return err
 	}
-	return s.sh.expectError(ctx, asBob, "passport rotate --key $dir/thief.pem --rotation $dir/thief.pem --yes $bob", registry.Forbidden)
+
+	const again = "passport rotate --key $dir/thief.pem --rotation $dir/thief.pem --yes $bob"
+	return s.sh.expectError(ctx, asBob, again, registry.Forbidden)
 }
 
 // proofIsAltered leaves the file trust.txt.

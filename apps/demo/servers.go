@@ -106,7 +106,8 @@ func (s *servers) awaitZone(ctx context.Context) error {
 	}
 
 	for url := range strings.SplitSeq(s.sh.expand("$xz,$xy"), ",") {
-		if _, err := s.browser.awaitText(ctx, url+wire.PathZone+federation.TimestampFile, strings.TrimSpace(string(newest))); err != nil {
+		_, err := s.browser.awaitText(ctx, url+wire.PathZone+federation.TimestampFile, strings.TrimSpace(string(newest)))
+		if err != nil {
 			return err
 		}
 	}

@@ -127,7 +127,7 @@ func (s *story) playLong(ctx context.Context) error {
 		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.uses.aliceShowsHerNumber},
 		{"She compares her savings with those of " + madeUpPeople + " made-up people. The table has noise.", s.uses.aliceCompares},
 		{"Carol has her passport in xy, and a provider in xz. The resolver proves both records.", s.faults.strandCrossesBorder},
-		{"The only node of xy is killed. The resolver serves its last response for up to a day, and says so.", s.faults.countryIsCutOff},
+		{"The only node of xy is killed. The resolver serves its cache for up to a day, and says so.", s.faults.countryIsCutOff},
 		{"Two of the board's three members suspend xy. Now the resolver serves not even that.", s.faults.countryIsSuspended},
 		{"The board admits xy again, but Carol moves to xz. Her identifier and her strand stay the same.", s.faults.carolMoves},
 	})

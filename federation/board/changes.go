@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Changes describes everything that the proposal would change in the root zone, for the members of the board to review before they
-// sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds. base is the
-// current zone, or nil for the first proposal. TestDiffShowsEveryField checks that no field is missing.
+// Changes describes everything that the proposal would change in the root zone, for the members of the board to review before
+// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds.
+// base is the current zone, or nil for the first proposal. TestDiffShowsEveryField checks that no field is missing.
 func (p *Proposal) Changes(base *federation.Zone) []string {
 	var before, after textLines
 	if p.Board != nil {

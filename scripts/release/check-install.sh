@@ -78,8 +78,10 @@ check_image() {
 # The network is gone, so the modules come from the cache. The flags are the release's, to share its compilation.
 check_go_install() {
   cd "$clone"
-  GOPROXY=file://$GOMODCACHE/cache/download GOSUMDB=off \
-    GOFLAGS='-trimpath -gcflags=all=-dwarf=false' CGO_ENABLED=0 block 'With Go'
+  local -x GOPROXY=file://$GOMODCACHE/cache/download GOSUMDB=off GOFLAGS='-trimpath -gcflags=all=-dwarf=false' CGO_ENABLED=0
+  block 'The registry alone'
+  [[ $(dcann help gate) == *'install the whole program'* ]]
+  block 'With Go'
   cd /run/release
   [ "$(command -v dcann)" = "$HOME/go/bin/dcann" ]
   [ -n "$(git -C "$clone" tag)" ] || is_version "$version"

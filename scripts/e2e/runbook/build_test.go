@@ -51,7 +51,7 @@ func TestRegistryBuildNamesWholeProgram(t *testing.T) {
 		"gate": 2, "gate backup --config gate.yaml": 2, "gate --help": 2, "-o json wallet init": 2, "strand move --to x y": 2,
 		"bench members": 2, "help gate": 0, "help gate backup": 0, "help passport close": 0,
 		"config check gate.yaml": 2, "backup show gate.backup": 2,
-		"passport list --wallet .": 0, "passport show --wallet . --registry http://127.0.0.1:1": 2, // their messages advise dcann wallet
+		"passport list --wallet .": 0, "passport show --wallet . --registry http://127.0.0.1:1": 2, // these advise dcann wallet
 	} {
 		cmd := exec.Command(registryBuild(t), strings.Fields(line)...)
 		cmd.Dir = dir

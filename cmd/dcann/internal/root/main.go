@@ -1,5 +1,5 @@
-// Package root is the root command of dcann. root.go and servers_unix.go list the registry's commands, and apps.go and apps_unix.go
-// the applications'. The build tag registry leaves those out. The tests of the whole program are in cmd/dcann/clitest.
+// Package root is the root command of dcann. root.go and servers_unix.go list the registry's commands, and apps*.go the
+// applications', which the build tag registry leaves out. The tests of the whole program are in cmd/dcann/clitest.
 package root
 
 import (
