@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -14,26 +15,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// forgedURL is as long as archiveURL, so that it fits into the same rows.
-const forgedURL = "https://data.thief.example/"
-
-// storeIsAltered sets $archive.
 func (s *faultScenes) storeIsAltered(ctx context.Context) error {
-	if err := s.servers.register(ctx, "archive", "Photo Archive", home, "--role provider --endpoint "+archiveURL); err != nil {
-		return err
-	}
+	domain := strings.TrimPrefix(s.sh.vars["site"], "http://")
+	forged := strings.Replace(domain, "localhost", "evil.test", 1) // as long as the original, so that it fits into the same rows
 
 	n := s.servers.nodesOf(home)[2]
 	s.sh.vars["node"] = n.url
-	const resolve = "resolve --registry $node $archive"
-	if err := s.sh.runAll(ctx, "prove --registry $node $archive"+patiently); err != nil { // waits until this node has the record
+	const resolve = "resolve --registry $node $shop"
+	if err := n.alter(ctx, domain, forged); err != nil {
 		return err
 	}
-
-	if err := n.alter(ctx, archiveURL, forgedURL); err != nil {
-		return err
-	}
-	if err := s.sh.expect(ctx, patiently, resolve, forgedURL); err != nil {
+	if err := s.sh.expect(ctx, patiently, resolve, forged); err != nil {
 		return err
 	}
 	const asCompany = " --wallet $dir/company" + patiently
@@ -42,7 +34,7 @@ func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	}
 
 	s.sh.print("# The operator repairs the store.")
-	return n.alter(ctx, forgedURL, archiveURL)
+	return n.alter(ctx, forged, domain)
 }
 
 // alter stops the node, replaces a text in all rows of its state, and starts it again.

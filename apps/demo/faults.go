@@ -26,9 +26,6 @@ const (
 	asCarol = " --wallet $dir/carol --registry $xy" + patiently
 )
 
-// archiveURL is the endpoint of a third provider, which runs no vault.
-const archiveURL = "https://data.vault.example/"
-
 func (s *faultScenes) keyIsStolen(ctx context.Context) (err error) {
 	for _, name := range []string{"safe", "daily", "thief", "new"} {
 		if _, err := s.sh.run(ctx, "key new --out $dir/"+name+".pem"); err != nil {
@@ -95,7 +92,7 @@ func removeLastEntry(from, to string) error {
 	return os.WriteFile(to, b.JSON(), 0o600)
 }
 
-func (s *faultScenes) strandCrossesBorder(ctx context.Context) (err error) {
+func (s *faultScenes) carolRegisters(ctx context.Context) (err error) {
 	if err := s.sh.runAll(ctx, "key new --out $dir/carol.pem"); err != nil {
 		return err
 	}
@@ -106,12 +103,12 @@ func (s *faultScenes) strandCrossesBorder(ctx context.Context) (err error) {
 	}
 
 	err = s.sh.tell(ctx, asCarol,
-		"strand add --key $dir/carol.pem --id photos --provider $archive --path c --class Picture --visibility public $carol",
-		"strand accept --key $dir/archive-sign.pem --id photos --path c $carol")
+		"strand add --key $dir/carol.pem --id photos --provider $vault --path s/carol --class Picture --visibility public $carol",
+		"strand accept --key $dir/vault-sign.pem --id photos --path s/carol $carol")
 	if err != nil {
 		return err
 	}
-	return s.resolveCarol(ctx, archiveURL+"c/")
+	return s.resolveCarol(ctx, s.sh.expand("${vault_url}s/carol/"))
 }
 
 // resolveCarol asks the company's resolver until its response has all the texts.
@@ -178,5 +175,5 @@ func (s *faultScenes) carolMoves(ctx context.Context) error {
 	if err := s.sh.tell(ctx, asCarol, "passport move --key $dir/carol.pem --to xz --yes $carol"); err != nil {
 		return err
 	}
-	return s.resolveCarol(ctx, archiveURL+"c/", `"xz.localhost/xz"`)
+	return s.resolveCarol(ctx, s.sh.expand("${vault_url}s/carol/"), `"xz.localhost/xz"`)
 }

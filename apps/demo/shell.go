@@ -47,7 +47,7 @@ func (sh *shell) run(ctx context.Context, line string) (string, error) {
 	if saved {
 		return "", os.WriteFile(sh.expand(file), []byte(out.String()), 0o600)
 	}
-	return strings.TrimSpace(out.String()), nil
+	return strings.Trim(out.String(), "\n"), nil
 }
 
 // runAll runs commands, and stops at the first error.

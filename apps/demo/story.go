@@ -110,7 +110,7 @@ func (s *story) playLong(ctx context.Context) error {
 		{"Bob has a key for every day, and a stronger one in a safe. A thief steals the first, and takes over.", s.faults.keyIsStolen},
 		{"Bob undoes that with the key from the safe. The theft stays on record, and the thief is locked out.", s.faults.bobRecovers},
 		{"A company verifies Bob's record offline, with the registry's public key. An altered proof fails.", s.faults.proofIsAltered},
-		{"An intruder changes a provider's endpoint in one node's store. A client that verifies catches it.", s.faults.storeIsAltered},
+		{"An intruder changes the shop's domain in one node's store. A client that verifies catches it.", s.faults.storeIsAltered},
 	}...))
 	if err != nil {
 		return err
@@ -126,9 +126,9 @@ func (s *story) playLong(ctx context.Context) error {
 		{"Alice wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.uses.aliceAcceptsOffer},
 		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.uses.aliceShowsHerNumber},
 		{"She compares her savings with those of " + madeUpPeople + " made-up people. The table has noise.", s.uses.aliceCompares},
-		{"Carol has her passport in xy, and a provider in xz. The resolver proves both records.", s.faults.strandCrossesBorder},
+		{"Carol creates a passport in xy, with a strand at Vault One. The company resolves it.", s.faults.carolRegisters},
 		{"The only node of xy is killed. The resolver serves its cache for up to a day, and says so.", s.faults.countryIsCutOff},
 		{"Two of the board's three members suspend xy. Now the resolver serves not even that.", s.faults.countryIsSuspended},
-		{"The board admits xy again, but Carol moves to xz. Her identifier and her strand stay the same.", s.faults.carolMoves},
+		{"The board admits xy again, but Carol moves to xz. Her identifier stays, and leads across the border.", s.faults.carolMoves},
 	})
 }

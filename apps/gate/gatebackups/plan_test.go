@@ -15,7 +15,7 @@ import (
 func TestGateBackupDependsOnWhereFilesAre(t *testing.T) {
 	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
 	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
-	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.Damaged.backup"
+	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
 	both := []string{older, withoutFiles}
 
 	for name, test := range map[string]struct {
