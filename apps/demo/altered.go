@@ -17,7 +17,8 @@ import (
 
 func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	domain := strings.TrimPrefix(s.sh.vars["site"], "http://")
-	forged := strings.Replace(domain, "localhost", "evil.test", 1) // as long as the original, so that it fits into the same rows
+	const thief = "thieves.example"
+	forged := thief[len(thief)-len(domain):] // as long as localhost:PORT, so that it fits into the same rows
 
 	n := s.servers.nodesOf(home)[2]
 	s.sh.vars["node"] = n.url
