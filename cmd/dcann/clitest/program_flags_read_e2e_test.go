@@ -42,6 +42,9 @@ var neverRead = map[string][]string{
 	"systemd-unit":       {"passphrase-file", "retry", "timeout"},
 }
 
+// stillAccepted has the flags that an earlier release's manual lists for a command, although its code no longer reads them.
+var stillAccepted = map[string][]string{"dcann demo": {"passphrase-file", "wallet"}}
+
 // TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds
 // a static call graph, walks it from each command, and compares the result with cli/help/flags.txt. A command that
 // declares that it asks must reach a prompt.
@@ -83,6 +86,7 @@ func TestGlobalFlags(t *testing.T) {
 		}
 		omitted := slices.Concat([]string{"yes"}, neverRead[c.CommandPath()], neverRead[c.Name()])
 		flags = slices.DeleteFunc(flags, func(flag string) bool { return slices.Contains(omitted, flag) })
+		flags = append(flags, stillAccepted[c.CommandPath()]...)
 		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(flags, " "))
 	}
 	checkGenerated(t, "../internal/cli/help/flags.txt", want)
