@@ -75,6 +75,17 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 	return p, times
 }
 
+// shortWatches is how many watches of ten customers each program runs. One alone uses too little CPU time for steps of 10 ms.
+const shortWatches = 10
+
+func meanCPUTime(all []*proc.Process) time.Duration {
+	var sum time.Duration
+	for _, p := range all {
+		sum += rogue.Must(p.CPUTime())
+	}
+	return sum / time.Duration(len(all))
+}
+
 // BenchmarkWatch measures a minute of dcann watch in a busy country: see "Keeping customers fresh" in
 // docs/reference/performance.md. Run it with -benchtime 1x.
 func BenchmarkWatch(t *testing.B) {
@@ -105,15 +116,19 @@ func BenchmarkWatch(t *testing.B) {
 
 	long, reported := b.watch(*program, "all.txt --table --state all.db")
 	firstRound := rogue.Must(long.CPUTime())
-	ten, _ := b.watch(*program, "ten.txt --wallet ten")
-	tenBefore, _ := b.watch(other, "ten.txt --wallet ten-before")
+	watches := map[string][]*proc.Process{"long-s/min": {long}}
+	for i := range shortWatches {
+		ten, _ := b.watch(*program, fmt.Sprint("ten.txt --wallet ten", i))
+		otherTen, _ := b.watch(other, fmt.Sprint("ten.txt --wallet other-ten", i))
+		watches["ten-s/min"] = append(watches["ten-s/min"], ten)
+		watches["other-ten-s/min"] = append(watches["other-ten-s/min"], otherTen)
+	}
 	proc.Start(b, b.command(*program, "bench write --rate 20 --conns 2 --presign 2000 --duration 100s"))
 	time.Sleep(minute / 6)
 
-	watches := map[string]*proc.Process{"long-s/min": long, "ten-s/min": ten, "other-ten-s/min": tenBefore}
 	before := map[string]time.Duration{}
-	for unit, p := range watches {
-		before[unit] = rogue.Must(p.CPUTime())
+	for unit, all := range watches {
+		before[unit] = meanCPUTime(all)
 	}
 
 	began := time.Now()
@@ -129,8 +144,8 @@ func BenchmarkWatch(t *testing.B) {
 		}
 		time.Sleep(time.Until(began.Add(minute / removals * time.Duration(i+1))))
 	}
-	for unit, p := range watches {
-		b.ReportMetric((rogue.Must(p.CPUTime())-before[unit]).Seconds()/time.Since(began).Minutes(), unit)
+	for unit, all := range watches {
+		b.ReportMetric((meanCPUTime(all)-before[unit]).Seconds()/time.Since(began).Minutes(), unit)
 	}
 	b.ReportMetric(slowest.Seconds(), "slowest-removal-s")
 	b.ReportMetric(firstRound.Seconds(), "first-round-s")
