@@ -146,7 +146,7 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permission); {
 		case p == nil:
-			c.t.fail(ErrNotFound)
+			c.t.Fail(ErrNotFound)
 		case !p.State.Ended():
 			c.end(p, Revoked, GivenUp, c.t.now)
 		}
@@ -159,9 +159,9 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {
-			p.t.dropEvent(application, passport, r.key)
+			p.t.dropEvent(application, passport, r.Key)
 		}
-		p.t.delete(customerKey(application, passport))
+		p.t.Delete(customerKey(application, passport))
 		p.accounts = slices.DeleteFunc(p.accounts, func(other *account) bool { return other == c })
 	})
 }
@@ -178,7 +178,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 		t.edit(passport, func(p *person) {
 			c := p.in(application)
 			if c == nil {
-				t.fail(ErrNotFound)
+				t.Fail(ErrNotFound)
 				return
 			}
 

@@ -62,9 +62,9 @@ var idPattern = regexp.MustCompile(`^evt_[0-9a-f]{14}$`)
 func (c *account) raise(kind EventType, p *Permission) {
 	t := c.t
 	var last int64
-	t.get(keyLastID, &last)
+	t.Get(keyLastID, &last)
 	last = max(last+1, t.options.Now().UnixMicro()) // time-based, so that no ID is reused after a restore
-	t.put(keyLastID, last)
+	t.Put(keyLastID, last)
 
 	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
 	if p != nil {
@@ -74,10 +74,10 @@ func (c *account) raise(kind EventType, p *Permission) {
 		}
 	}
 
-	t.put(events+c.application+"/"+e.ID, e)
-	t.put(aboutKey(c.application, c.Passport)+e.ID, true)
+	t.Put(events+c.application+"/"+e.ID, e)
+	t.Put(aboutKey(c.application, c.Passport)+e.ID, true)
 	if a, _ := t.application(c.application); a.WebhookURL != "" || t.webhooks()[c.application] {
-		t.put(outbox+c.application+"/"+e.ID, c.Passport)
+		t.Put(outbox+c.application+"/"+e.ID, c.Passport)
 	}
 	t.woke = true
 }
@@ -87,9 +87,9 @@ func aboutKey(application string, passport registry.ID) string {
 }
 
 func (t *tx) dropEvent(application string, passport registry.ID, id string) {
-	t.delete(events + application + "/" + id)
-	t.delete(outbox + application + "/" + id)
-	t.delete(aboutKey(application, passport) + id)
+	t.Delete(events + application + "/" + id)
+	t.Delete(outbox + application + "/" + id)
+	t.Delete(aboutKey(application, passport) + id)
 }
 
 // Events returns at most limit events of an application, oldest first. after is an event ID, or "" to start at the
@@ -101,11 +101,11 @@ func (s *Store) Events(ctx context.Context, application, after string, limit int
 
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[Event](t, events+application+"/", after, limit) {
-			some = append(some, r.value)
+			some = append(some, r.Value)
 		}
 		var removed string
-		if after != "" && t.get(pruned+application, &removed) && after < removed {
-			t.fail(ErrOldCursor)
+		if after != "" && t.Get(pruned+application, &removed) && after < removed {
+			t.Fail(ErrOldCursor)
 		}
 	})
 	if err != nil {
@@ -147,18 +147,18 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 		// Pending events are mostly consecutive, so one scan is cheaper than a read for each.
 		prefix := events + o.application + "/"
 		types := map[string]EventType{}
-		t.fail(t.r.Scan(prefix, prefix+id, func(key string, value []byte) bool {
+		t.Fail(t.Reader.Scan(prefix, prefix+id, func(key string, value []byte) bool {
 			types[key] = typeOf(value)
 			return len(types) < len(pending)
 		}))
 
 		for _, r := range pending {
-			kind, scanned := types[prefix+r.key]
+			kind, scanned := types[prefix+r.Key]
 			if !scanned {
-				value, _ := t.r.Get(prefix + r.key) // ignore the error: the delivery reports it
+				value, _ := t.Reader.Get(prefix + r.Key) // ignore the error: the delivery reports it
 				kind = typeOf(value)
 			}
-			some = append(some, Pending{r.key, r.value, kind})
+			some = append(some, Pending{r.Key, r.Value, kind})
 		}
 	})
 	return some, err
@@ -174,8 +174,8 @@ func typeOf(value []byte) EventType {
 // Event returns a pending event. The error is ErrNotFound if the event was delivered, or its customer was forgotten.
 func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
-		if key := o.application + "/" + id; !t.has(outbox+key) || !t.get(events+key, &e) {
-			t.fail(ErrNotFound)
+		if key := o.application + "/" + id; !t.has(outbox+key) || !t.Get(events+key, &e) {
+			t.Fail(ErrNotFound)
 		}
 	})
 	return e, err
@@ -183,5 +183,5 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 
 // Taken marks an event as delivered.
 func (o Outbox) Taken(ctx context.Context, id string) error {
-	return o.db.update(ctx, func(t *tx) { t.delete(outbox + o.application + "/" + id) })
+	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + id) })
 }

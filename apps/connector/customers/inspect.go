@@ -27,10 +27,10 @@ func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
 			}
 		}
 
-		walk(ctx, t, vaults, func(r row[Vault]) { c.Vaults = append(c.Vaults, registry.ID(r.key)) })
+		walk(ctx, t, vaults, func(r storage.KeyValue[Vault]) { c.Vaults = append(c.Vaults, registry.ID(r.Key)) })
 		for _, provider := range c.Vaults {
-			walk(ctx, t, jobs+string(provider)+"/", func(r row[Job]) {
-				if r.value.Kind == GiveUpGrant {
+			walk(ctx, t, jobs+string(provider)+"/", func(r storage.KeyValue[Job]) {
+				if r.Value.Kind == GiveUpGrant {
 					c.GiveUps++
 				}
 			})
@@ -49,10 +49,10 @@ type Counts struct {
 // Verify checks that this release can decode this package's rows, and counts them.
 func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
-		c.Customers = walk(ctx, t, customers, func(r row[Customer]) { c.Permissions += len(r.value.Permissions) })
+		c.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { c.Permissions += len(r.Value.Permissions) })
 		c.Events = walk[Event](ctx, t, events, nil)
 
-		t.get(keyLastID, new(int64))
+		t.Get(keyLastID, new(int64))
 		walk[bool](ctx, t, eventsAbout, nil)
 		walk[Vault](ctx, t, vaults, nil)
 		walk[wire.Cursor](ctx, t, feeds, nil)
@@ -70,24 +70,24 @@ func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
 // inspect runs fn on a snapshot, if this release knows the store's format.
 func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	return rows.Snapshot(ctx, func(r storage.Reader) error {
-		t := &tx{r: r}
-		if t.get(keyFormat, &t.own) && t.own.Format > format {
+		t := &tx{Reader: r, Codec: jsonCodec{}}
+		if t.Get(keyFormat, &t.own) && t.own.Format > format {
 			return storage.NewerFormatError(t.own.Format, format)
 		}
 
 		fn(t)
-		return t.err
+		return t.Err()
 	})
 }
 
 // walk decodes all rows with the prefix, and returns their number. visit may be nil.
-func walk[T any](ctx context.Context, t *tx, prefix string, visit func(row[T])) (n int) {
+func walk[T any](ctx context.Context, t *tx, prefix string, visit func(storage.KeyValue[T])) (n int) {
 	for after := ""; ; {
-		t.fail(ctx.Err())
+		t.Fail(ctx.Err())
 		some := scan[T](t, prefix, after, page)
 		n += len(some)
 		for _, r := range some {
-			after = r.key
+			after = r.Key
 			if visit != nil {
 				visit(r)
 			}

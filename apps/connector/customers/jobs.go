@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -98,21 +99,21 @@ func (j Job) Key() string {
 func (t *tx) schedule(j Job) {
 	var old Job
 	j.Version = 0
-	if t.get(j.Key(), &old) {
+	if t.Get(j.Key(), &old) {
 		j.Version = old.Version + 1
 		j.Size = max(j.Size, old.Size)
 	}
-	t.put(j.Key(), j)
+	t.Put(j.Key(), j)
 	t.woke = true
 }
 
 // finish removes a job, unless it was rescheduled meanwhile. It reports whether the job was removed.
 func (t *tx) finish(j Job) bool {
 	var stored Job
-	if !t.get(j.Key(), &stored) || stored.Version != j.Version {
+	if !t.Get(j.Key(), &stored) || stored.Version != j.Version {
 		return false
 	}
-	t.delete(j.Key())
+	t.Delete(j.Key())
 	return true
 }
 
@@ -142,9 +143,9 @@ const longestWait = 48 * time.Hour
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
 		// No job but a timer or a passport's check waits that long, unless a clock that was ahead has dated it.
-		misdated := r.value.Kind != Timer && r.value.Kind != CheckPassport && r.value.Due.Sub(t.now) > longestWait
-		if !r.value.Due.After(t.now) || misdated {
-			due = append(due, r.value)
+		misdated := r.Value.Kind != Timer && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
+		if !r.Value.Due.After(t.now) || misdated {
+			due = append(due, r.Value)
 		}
 	}
 	return due
@@ -193,7 +194,7 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		var passport registry.ID
-		if !t.get(subjects+j.Subject, &passport) {
+		if !t.Get(subjects+j.Subject, &passport) {
 			return
 		}
 
@@ -212,7 +213,7 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
-		if !t.get(ref.key(), &passport) {
+		if !t.Get(ref.key(), &passport) {
 			return
 		}
 		for _, p := range t.load(passport).live {
@@ -321,7 +322,7 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	}
 
 	db := q.store.db
-	var found []row[registry.ID]
+	var found []storage.KeyValue[registry.ID]
 	if err := db.view(ctx, func(t *tx) { found = scan[registry.ID](t, prefix, j.Subject, fanOutPage) }); err != nil {
 		return err
 	}
@@ -335,7 +336,7 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	err := db.update(ctx, func(t *tx) {
 		if t.finish(j) && !finished {
 			next := j
-			next.Subject = found[len(found)-1].key
+			next.Subject = found[len(found)-1].Key
 			next.Due = t.now.Add(2 * time.Second)
 			next.Tries = 0
 			next.Scanned += len(found)
@@ -354,11 +355,11 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 }
 
 // fanOut schedules the checks for some rows of a scan.
-func (t *tx) fanOut(j Job, some []row[registry.ID]) {
+func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	for _, r := range some {
-		switch ref := (Ref{j.Provider, grant.Name(r.key)}); j.Kind {
+		switch ref := (Ref{j.Provider, grant.Name(r.Key)}); j.Kind {
 		case CheckCountry:
-			t.schedule(passportJob(CheckPassport, r.value, t.now).in(scanLanes))
+			t.schedule(passportJob(CheckPassport, r.Value, t.now).in(scanLanes))
 		case ResetVault:
 			t.editGrant(ref, (*account).changed)
 			fallthrough
@@ -371,8 +372,8 @@ func (t *tx) fanOut(j Job, some []row[registry.ID]) {
 // Passport returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
 func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
-		if !t.get(subjects+j.Subject, &passport) {
-			t.fail(ErrNotFound)
+		if !t.Get(subjects+j.Subject, &passport) {
+			t.Fail(ErrNotFound)
 		}
 	})
 	return passport, err

@@ -104,9 +104,9 @@ func (d *db) claim(ctx context.Context, name, self string, life time.Duration) (
 	err := d.update(ctx, func(t *tx) {
 		var l lease
 		now := t.options.Now()
-		held = !t.get(leases+name, &l) || l.Holder == self || !l.Until.After(now)
+		held = !t.Get(leases+name, &l) || l.Holder == self || !l.Until.After(now)
 		if held {
-			t.put(leases+name, lease{self, now.Add(life)})
+			t.Put(leases+name, lease{self, now.Add(life)})
 		}
 	})
 	return held && err == nil

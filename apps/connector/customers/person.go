@@ -37,7 +37,7 @@ type account struct {
 func (t *tx) load(passport registry.ID) *person {
 	p := &person{t: t, passport: passport}
 	for _, id := range slices.Sorted(maps.Keys(t.webhooks())) {
-		if c := (&account{t: t, application: id}); t.get(customerKey(id, passport), &c.Customer) {
+		if c := (&account{t: t, application: id}); t.Get(customerKey(id, passport), &c.Customer) {
 			p.accounts = append(p.accounts, c)
 		}
 	}
@@ -60,12 +60,12 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	holds := p.held()
 	for _, ref := range held {
 		if !slices.Contains(holds, ref) {
-			t.delete(ref.key())
+			t.Delete(ref.key())
 		}
 	}
 	for _, ref := range holds {
 		if !slices.Contains(held, ref) {
-			t.put(ref.key(), passport)
+			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
 			// The grant may have ended since the caller verified it. That receipt would have been ignored, so check again.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
@@ -74,7 +74,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 
 	if next := p.timer(); !next.Equal(timer) {
 		if !timer.IsZero() {
-			t.delete(passportJob(Timer, passport, timer).Key())
+			t.Delete(passportJob(Timer, passport, timer).Key())
 		}
 		if !next.IsZero() {
 			t.schedule(passportJob(Timer, passport, next))
@@ -83,9 +83,9 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 
 	switch {
 	case len(p.accounts) == 0 && known:
-		t.delete(subjects + subjectOf(passport))
+		t.Delete(subjects + subjectOf(passport))
 	case len(p.accounts) > 0 && !known:
-		t.put(subjects+subjectOf(passport), passport)
+		t.Put(subjects+subjectOf(passport), passport)
 		t.schedule(passportJob(CheckPassport, passport, t.now))
 	}
 }
@@ -93,7 +93,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 // editGrant calls fn for each live permission that uses this grant.
 func (t *tx) editGrant(ref Ref, fn func(*account, *Permission)) {
 	var passport registry.ID
-	if !t.get(ref.key(), &passport) {
+	if !t.Get(ref.key(), &passport) {
 		return
 	}
 	t.edit(passport, func(p *person) {
@@ -212,7 +212,7 @@ func (c *account) admit(a Admission) (id string) {
 		p.Subscribed = false
 		defer c.raise(EventGranted, p) // deferred, so that the event includes the scopes
 	case p.State == Revoked:
-		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
+		c.t.Fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
 	default:
 		c.saw(p, a.Grant)
 	}
@@ -230,7 +230,7 @@ func (c *account) makeRoom() {
 	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
 		c.Permissions = slices.Delete(c.Permissions, i, i+1)
 	} else {
-		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
+		c.t.Fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
 			"the customer must revoke one first",
 			maxPermissions))
 	}

@@ -57,31 +57,31 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 func (t *tx) pruneBatch(application string) (next string, skipped int) {
 	a, _ := t.application(application)
 	var after, removed string
-	t.get(pruning+application, &after)
-	t.get(pruned+application, &removed)
+	t.Get(pruning+application, &after)
+	t.Get(pruned+application, &removed)
 
 	old := 0
 	for _, r := range scan[Event](t, events+application+"/", after, batch) {
-		if t.now.Sub(r.value.Timestamp) < t.options.Keep {
+		if t.now.Sub(r.Value.Timestamp) < t.options.Keep {
 			break
 		}
 		old++
-		next = r.key
+		next = r.Key
 
-		if a.WebhookURL != "" && t.has(outbox+application+"/"+r.key) {
+		if a.WebhookURL != "" && t.has(outbox+application+"/"+r.Key) {
 			skipped++
 			continue
 		}
-		t.dropEvent(application, r.value.Data.Customer, r.key)
-		t.put(pruned+application, max(removed, r.key))
+		t.dropEvent(application, r.Value.Data.Customer, r.Key)
+		t.Put(pruned+application, max(removed, r.Key))
 	}
 
 	if old == batch {
-		t.put(pruning+application, next)
+		t.Put(pruning+application, next)
 		return next, skipped
 	}
 	if after != "" {
-		t.delete(pruning + application)
+		t.Delete(pruning + application)
 	}
 	return "", skipped
 }

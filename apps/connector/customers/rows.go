@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -51,7 +50,7 @@ type formatRow struct {
 // webhooks returns formatRow.Webhooks.
 func (t *tx) webhooks() map[string]bool {
 	if t.own.Format == 0 {
-		t.get(keyFormat, &t.own)
+		t.Get(keyFormat, &t.own)
 	}
 	return t.own.Webhooks
 }
@@ -77,24 +76,22 @@ type db struct {
 // tx reads and writes rows. After its first error it does nothing, and that error ends the transaction.
 type tx struct {
 	*db
-	r   storage.Reader
-	w   storage.Tx // nil in a view
-	now time.Time  // in whole seconds
-	err error
+	storage.Txn
+	now time.Time // in whole seconds
 
 	own  formatRow // loaded on first use
 	woke bool      // the transaction wrote something that Watch waits for
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
-	return &tx{db: d, r: r, w: w, now: d.options.Now().UTC().Truncate(time.Second)}
+	return &tx{db: d, Reader: r, Tx: w, Codec: jsonCodec{}, now: d.options.Now().UTC().Truncate(time.Second)}
 }
 
 func (d *db) view(ctx context.Context, fn func(*tx)) error {
 	return d.rows.View(ctx, func(r storage.Reader) error {
 		t := d.begin(r, nil)
 		fn(t)
-		return t.err
+		return t.Err()
 	})
 }
 
@@ -108,7 +105,7 @@ func (d *db) update(ctx context.Context, fn func(*tx)) error {
 		}
 		t = d.begin(w, w)
 		fn(t)
-		return t.err
+		return t.Err()
 	})
 	if t != nil && t.woke { // even after an error, because the commit may have succeeded
 		d.commits.raise()
@@ -116,81 +113,32 @@ func (d *db) update(ctx context.Context, fn func(*tx)) error {
 	return err
 }
 
-func (t *tx) fail(err error) {
-	if t.err == nil {
-		t.err = err
-	}
-}
+// jsonCodec is the storage.Codec of the rows.
+type jsonCodec struct{}
 
-// get reports whether the row exists, and decodes it into v.
-func (t *tx) get(key string, v any) bool {
-	if t.err != nil {
-		return false
-	}
-	value, err := t.r.Get(key)
-	if err != nil {
-		if !errors.Is(err, storage.ErrNotFound) {
-			t.fail(err)
-		}
-		return false
-	}
-	return t.decode(key, value, v)
-}
+func (jsonCodec) Encode(_ string, v any) ([]byte, error) { return json.Marshal(v) }
 
-func (t *tx) has(key string) bool { return t.get(key, new(any)) }
-
-func (t *tx) decode(key string, value []byte, v any) bool {
+func (jsonCodec) Decode(key string, value []byte, v any) error {
 	if json.Unmarshal(value, v) != nil { // omit the key and the decoder's message, because both may contain a passport
 		kind, _, _ := strings.Cut(key, "/")
-		damaged := fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
-		t.fail(cause.FileDamaged.Attach(damaged))
+		return cause.FileDamaged.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
 	}
-	return t.err == nil
+	return nil
 }
 
-func (t *tx) put(key string, v any) {
-	value, err := json.Marshal(v)
-	t.fail(err)
-	if t.err == nil {
-		t.fail(t.w.Put(key, value))
-	}
-}
+func (t *tx) has(key string) bool { return t.Get(key, new(any)) }
 
-// putChanged is like put, but skips the write if the value is unchanged. Most checks of a customer change nothing.
+// putChanged is like Put, but skips the write if the value is unchanged. Most checks of a customer change nothing.
 func (t *tx) putChanged(key string, v any) {
 	var stored jsontext.Value
-	if value, err := json.Marshal(v); err != nil || !t.get(key, &stored) || !bytes.Equal(stored, value) {
-		t.put(key, v)
+	if value, err := json.Marshal(v); err != nil || !t.Get(key, &stored) || !bytes.Equal(stored, value) {
+		t.Put(key, v)
 	}
-}
-
-func (t *tx) delete(key string) {
-	if t.err == nil {
-		t.fail(t.w.Delete(key))
-	}
-}
-
-// row is a scan result. Its key omits the scan's prefix.
-type row[T any] struct {
-	key   string
-	value T
 }
 
 // scan returns at most limit rows with the prefix, after the key prefix+after.
-func scan[T any](t *tx, prefix, after string, limit int) (found []row[T]) {
-	if after != "" {
-		after = prefix + after
-	}
-	if t.err == nil {
-		t.fail(t.r.Scan(prefix, after, func(key string, value []byte) bool {
-			r := row[T]{key: key[len(prefix):]}
-			if t.decode(key, value, &r.value) {
-				found = append(found, r)
-			}
-			return t.err == nil && len(found) < limit
-		}))
-	}
-	return found
+func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
+	return storage.Scan[T](&t.Txn, prefix, after, "", limit)
 }
 
 // folders returns the distinct first segments of the keys after the prefix. It reads one row for each.
@@ -200,7 +148,7 @@ func (t *tx) folders(prefix string) (names []string) {
 		if len(first) == 0 {
 			return names
 		}
-		name, _, _ := strings.Cut(first[0].key, "/")
+		name, _, _ := strings.Cut(first[0].Key, "/")
 		names = append(names, name)
 		after = name + "/\xff"
 	}

@@ -34,7 +34,7 @@ type Vault struct {
 
 func (t *tx) addVault(provider registry.ID) {
 	if !t.has(vaults + string(provider)) {
-		t.put(vaults+string(provider), Vault{})
+		t.Put(vaults+string(provider), Vault{})
 		t.woke = true
 	}
 }
@@ -48,7 +48,7 @@ func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
 func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[Vault](t, vaults, "", all) {
-			providers = append(providers, registry.ID(r.key))
+			providers = append(providers, registry.ID(r.Key))
 		}
 	})
 	return providers, err
@@ -57,8 +57,8 @@ func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) 
 // Vault returns a provider's row, or ErrNotFound. used reports whether any live permission is at that provider.
 func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
-		if !t.get(vaults+string(provider), &v) {
-			t.fail(ErrNotFound)
+		if !t.Get(vaults+string(provider), &v) {
+			t.Fail(ErrNotFound)
 		}
 		used = len(scan[any](t, Ref{Provider: provider}.key(), "", 1)) > 0
 	})
@@ -73,12 +73,12 @@ func (s Sources) Stand(ctx context.Context, provider registry.ID, standing strin
 	}
 	return s.db.update(ctx, func(t *tx) {
 		var v Vault
-		t.get(vaults+string(provider), &v)
+		t.Get(vaults+string(provider), &v)
 		if v.Standing != standing && v.Standing != "" {
 			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now.Add(settle)))
 		}
 		v.Standing = standing
-		t.put(vaults+string(provider), v)
+		t.Put(vaults+string(provider), v)
 	})
 }
 
@@ -108,9 +108,9 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 	for done := 0; ; {
 		err := s.db.update(ctx, func(t *tx) {
 			var v Vault
-			t.get(vaults+string(provider), &v)
+			t.Get(vaults+string(provider), &v)
 			if v.Cursor != n.After {
-				t.fail(ErrOvertaken)
+				t.Fail(ErrOvertaken)
 			}
 			if v.Applying == id {
 				done = max(done, v.Applied)
@@ -127,7 +127,7 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 				v.Applying = ""
 				v.Applied = 0
 			}
-			t.put(vaults+string(provider), v)
+			t.Put(vaults+string(provider), v)
 		})
 		if err != nil || done >= len(steps) {
 			return err
@@ -203,7 +203,7 @@ func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, e
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[wire.Cursor](t, feeds, "", all) {
-			cursors[registry.Country(r.key)] = r.value
+			cursors[registry.Country(r.Key)] = r.Value
 		}
 	})
 	return cursors, err
@@ -213,7 +213,7 @@ func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, e
 func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(feeds + string(country)) {
-			t.put(feeds+string(country), after)
+			t.Put(feeds+string(country), after)
 			t.woke = true
 		}
 	})
@@ -224,7 +224,7 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 // can serve them.
 func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
-		t.delete(feeds + string(country))
+		t.Delete(feeds + string(country))
 		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))
 	})
 }
@@ -239,9 +239,9 @@ func (s Sources) Concerns(ctx context.Context, e wire.Event) (known bool, _ erro
 // sign-ins immediately, and of the grants once the gates have seen the change.
 func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
-		t.put(feeds+string(country), e.Cursor)
+		t.Put(feeds+string(country), e.Cursor)
 		var passport registry.ID
-		if !t.get(subjects+e.Subject.String(), &passport) {
+		if !t.Get(subjects+e.Subject.String(), &passport) {
 			return
 		}
 		t.schedule(Job{Kind: CheckPassport, Lane: string(country), Due: t.now, Subject: subjectOf(passport), Size: e.Position + 1})

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -143,7 +144,7 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 		last = infos[len(infos)-1].Key
 		end = last + "\x00"
 	}
-	open := rows.ScanBelow[rows.Raw](t, rows.PrefixInvitation, after, end, rows.PageSize)
+	open := storage.Scan[rows.Raw](&t.Txn, rows.PrefixInvitation, after, end, rows.PageSize)
 	if len(open) == rows.PageSize {
 		last = open[len(open)-1].Key
 	}
@@ -170,7 +171,7 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 
 // DropInvitation permanently invalidates a code, and deletes its profile.
 func DropInvitation(t *rows.Txn, hash string) {
-	t.Lock(registry.ID(rows.PrefixInvitation + hash))
+	t.Lock(rows.PrefixInvitation + hash)
 	unindex(t, hash)
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
@@ -276,7 +277,7 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 	hash := hashOfCode(code)
 	now := is.Now()
 	if code != "" {
-		t.Lock(registry.ID(rows.PrefixInvitation + hash))
+		t.Lock(rows.PrefixInvitation + hash)
 		t.Get(rows.PrefixInvitation+hash, &until)
 	}
 
@@ -302,7 +303,7 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 // unless again says that this passport has redeemed the code before.
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
 	hash := hashOfCode(code)
-	t.Lock(registry.ID(rows.PrefixInvitation + hash))
+	t.Lock(rows.PrefixInvitation + hash)
 	t.Lock(rows.PrefixPlace)
 	row, _ := readInvitation(t, hash)
 

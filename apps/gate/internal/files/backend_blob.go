@@ -143,7 +143,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
 			}
-			batch := rows.ScanBelow[rows.File](t, rows.PrefixFile+at.Route(), after, end, min(64, maxItems-len(l.Items)))
+			batch := storage.Scan[rows.File](&t.Txn, rows.PrefixFile+at.Route(), after, end, min(64, maxItems-len(l.Items)))
 			if len(batch) == 0 {
 				return nil
 			}

@@ -228,7 +228,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee
 	holder.CopyKeysTo(&a)
 	t.PutAccount(holder.ID, a)
 	if grantee != nil {
-		t.Lock(grantee.ID)
+		t.Lock(string(grantee.ID))
 		granteeAccount := t.Account(grantee.ID)
 		grantee.CopyKeysTo(&granteeAccount)
 		t.PutAccount(grantee.ID, granteeAccount)

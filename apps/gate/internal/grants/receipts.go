@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/parties"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -53,7 +54,7 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 		listReceipt(t, row.Content.Iss, text, now)
 	}
 	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
-		t.Lock(row.Content.Grantee.ID)
+		t.Lock(string(row.Content.Grantee.ID))
 		listReceipt(t, row.Content.Grantee.ID, text, now)
 
 		// A company gets no notice of its own actions.
@@ -165,7 +166,7 @@ func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows
 
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.Err() == nil; {
 		start := max(end-span, first)
-		batch := rows.ScanBelow[string](t, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(end)), 2*n+1)
+		batch := storage.Scan[string](&t.Txn, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(end)), 2*n+1)
 		if len(batch) > 2*n {
 			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
 			// window. The retries end, because one microsecond has at most one receipt.

@@ -64,7 +64,7 @@ func ReplayClaim(ctx context.Context, s rows.Store, c rows.Claim) (changed bool,
 
 // lockClaim takes the lock of the customer's claims, and returns the stored version of c.
 func lockClaim(t *rows.Txn, c rows.Claim) (stored rows.Claim) {
-	t.Lock(registry.ID(c.Customer))
+	t.Lock(c.Customer)
 	t.Get(c.Key(), &stored)
 	return stored
 }

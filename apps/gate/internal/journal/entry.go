@@ -142,9 +142,9 @@ type Collector interface {
 }
 
 // QueueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
-// nothing at a gate without a journal, where the transaction is not a Collector.
+// nothing during a replay or a restore, where the transaction is not a Collector.
 func QueueEntry(t *rows.Txn, e Entry) {
-	tx, ok := t.Underlying().(Collector)
+	tx, ok := t.Tx.(Collector)
 	if !ok {
 		return
 	}

@@ -78,7 +78,7 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 
 // addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
 func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
-	t.Lock(grantee)
+	t.Lock(string(grantee))
 	list := rows.PrefixChangeList + string(grantee)
 	var row rows.ChangeCount
 	if t.Get(rows.PrefixChangeCount+string(name), &row) {

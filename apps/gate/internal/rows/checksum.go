@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/crc32"
 
 	"github.com/fxamacker/cbor/v2"
@@ -42,8 +43,21 @@ func HasChecksum(value []byte) bool {
 	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }
 
-// encodeRow encodes v, and appends a checksum if v is checksummed.
-func encodeRow(key string, v any) ([]byte, error) {
+// Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. That method replaces v with a value
+// that allows nothing, such as a revoked grant, and the transaction continues.
+func (d *rowCache) Decode(key string, value []byte, v any) error {
+	err := DecodeRow(key, value, v)
+	if row, ok := v.(failsClosed); ok && err != nil {
+		d.logDamaged(key, err)
+		row.FailClosed()
+	} else if err != nil {
+		return fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
+	}
+	return nil
+}
+
+// Encode implements storage.Codec. It appends a checksum if v is checksummed.
+func (*rowCache) Encode(key string, v any) ([]byte, error) {
 	value, err := cbor.Marshal(v)
 	if _, ok := v.(checksummed); !ok || err != nil {
 		return value, err

@@ -1,9 +1,9 @@
 package rows
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"slices"
@@ -37,13 +37,11 @@ func (s Store) LogTo(log *slog.Logger) { s.cache.log = log }
 // LogDamaged logs a row that the caller has found damaged.
 func (s Store) LogDamaged(key string, err error) { s.cache.logDamaged(key, err) }
 
-// Txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
-// view or update returns that failure.
+// Txn is one read-only view or one update. After a storage failure its methods do nothing, and the view or update returns that
+// failure.
 type Txn struct {
-	reader storage.Reader
-	tx     storage.Tx // nil in a view
-	cache  *rowCache
-	err    error
+	storage.Txn
+	cache *rowCache
 
 	// Presigned is a receipt that the caller signed before the update, so as to hold the lock for less time. It may be nil.
 	// grants.Receipts.add signs again if another receipt was added to the grant meanwhile.
@@ -57,27 +55,22 @@ type Txn struct {
 // run calls fn. A storage failure takes precedence over fn's error, which may be its consequence.
 func (t *Txn) run(fn func(*Txn) error) error {
 	err := fn(t)
-	if t.err != nil {
-		return t.err
-	}
-	return err
+	return cmp.Or(t.Err(), err)
+}
+
+func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
+	return &Txn{Reader: r, Tx: tx, Codec: cache, cache: cache}
 }
 
 // InTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
-func InTx(tx storage.Tx, fn func(*Txn) error) error { return (&Txn{reader: tx, tx: tx}).run(fn) }
-
-// Err returns the storage failure that has ended the transaction, or nil.
-func (t *Txn) Err() error { return t.err }
-
-// Underlying returns the storage's transaction, or nil in a view.
-func (t *Txn) Underlying() storage.Tx { return t.tx }
+func InTx(tx storage.Tx, fn func(*Txn) error) error { return newTxn(tx, tx, nil).run(fn) }
 
 // Notify asks for a notice to a company after the commit.
 func (t *Txn) Notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
 
 // View runs fn in a read-only transaction.
 func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
-	return s.Rows.View(ctx, func(r storage.Reader) error { return (&Txn{reader: r, cache: s.cache}).run(fn) })
+	return s.Rows.View(ctx, func(r storage.Reader) error { return newTxn(r, nil, s.cache).run(fn) })
 }
 
 // Query is View for a function that only computes a value.
@@ -98,8 +91,8 @@ func Page[V any](ctx context.Context, s Store, prefix, after string, n int) ([]K
 func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error) error {
 	var t *Txn
 	err := s.Rows.Update(ctx, func(tx storage.Tx) error {
-		t = &Txn{reader: tx, tx: tx, cache: s.cache}
-		t.Lock(lock)
+		t = newTxn(tx, tx, s.cache)
+		t.Lock(string(lock))
 		return t.run(fn)
 	})
 	if err != nil {
@@ -120,65 +113,6 @@ func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error
 	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, v) })
 }
 
-// Lock takes a further lock, until the update ends.
-func (t *Txn) Lock(name registry.ID) {
-	if t.err == nil {
-		t.err = t.tx.Lock(string(name))
-	}
-}
-
-// Get decodes a row into v, and reports whether the row exists.
-func (t *Txn) Get(key string, v any) bool {
-	value, ok := t.Bytes(key)
-	return ok && t.Decode(key, value, v)
-}
-
-// Bytes returns a row without decoding it, and reports whether the row exists.
-func (t *Txn) Bytes(key string) ([]byte, bool) {
-	if t.err != nil || len(key) > storage.MaxKey {
-		return nil, false
-	}
-	value, err := t.reader.Get(key)
-	if err != nil && !errors.Is(err, storage.ErrNotFound) {
-		t.err = err
-	}
-	return value, err == nil
-}
-
-// Decode decodes a row into v. A damaged row fails the transaction, unless v has a FailClosed method. That method replaces v
-// with a value that allows nothing, such as a revoked grant, and the transaction continues.
-func (t *Txn) Decode(key string, value []byte, v any) bool {
-	err := DecodeRow(key, value, v)
-	if row, ok := v.(failsClosed); ok && err != nil {
-		t.cache.logDamaged(key, err)
-		row.FailClosed()
-	} else if err != nil && t.err == nil {
-		t.err = fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
-	}
-	return t.err == nil
-}
-
-// Put encodes v, and stores it.
-func (t *Txn) Put(key string, v any) {
-	if t.err != nil {
-		return
-	}
-
-	value, err := encodeRow(key, v)
-	if err != nil {
-		t.err = err
-		return
-	}
-	t.err = t.tx.Put(key, value)
-}
-
-// Delete removes a row, if it exists.
-func (t *Txn) Delete(key string) {
-	if t.err == nil {
-		t.err = t.tx.Delete(key)
-	}
-}
-
 // DeleteBatch deletes up to PageSize rows with a prefix, and reports whether there were any.
 func (t *Txn) DeleteBatch(prefix string) bool {
 	batch := Scan[Raw](t, prefix, "", PageSize)
@@ -189,38 +123,11 @@ func (t *Txn) DeleteBatch(prefix string) bool {
 }
 
 // KeyValue is a scanned row. Its key is relative to the scanned prefix.
-type KeyValue[V any] struct {
-	Key   string
-	Value V
-}
+type KeyValue[V any] = storage.KeyValue[V]
 
 // Scan returns at most n rows with the prefix, starting after the key prefix + after.
 func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
-	return ScanBelow[V](t, prefix, after, "", n)
-}
-
-// ScanBelow is like Scan, but stops before the key prefix + end, unless end is empty.
-func ScanBelow[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
-	if t.err != nil {
-		return nil
-	}
-	if after != "" {
-		after = prefix + after
-	}
-
-	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
-		if end != "" && key[len(prefix):] >= end {
-			return false
-		}
-		all = append(all, KeyValue[V]{Key: key[len(prefix):]})
-		return t.Decode(key, value, &all[len(all)-1].Value) && len(all) < n
-	})
-
-	t.err = errors.Join(t.err, err)
-	if t.err != nil {
-		return nil
-	}
-	return all
+	return storage.Scan[V](&t.Txn, prefix, after, "", n)
 }
 
 // Raw is the type for a row that is not to be decoded.

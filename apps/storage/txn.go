@@ -1,0 +1,104 @@
+package storage
+
+import "errors"
+
+// Codec converts between typed values and the bytes of rows.
+type Codec interface {
+	Encode(key string, v any) ([]byte, error)
+	Decode(key string, value []byte, v any) error
+}
+
+// Txn reads and writes typed rows within one View or Update. Its first error is sticky: its methods then do nothing, and the caller
+// must end the transaction with Err.
+type Txn struct {
+	Reader Reader
+	Tx     Tx // nil in a view
+	Codec  Codec
+	err    error
+}
+
+// Err returns the error that has ended the transaction, or nil.
+func (t *Txn) Err() error { return t.err }
+
+// Fail ends the transaction with err, unless err is nil or the transaction has failed already.
+func (t *Txn) Fail(err error) {
+	if t.err == nil {
+		t.err = err
+	}
+}
+
+// Lock is Tx.Lock.
+func (t *Txn) Lock(name string) {
+	if t.err == nil {
+		t.err = t.Tx.Lock(name)
+	}
+}
+
+// Get decodes a row into v, and reports whether the row exists.
+func (t *Txn) Get(key string, v any) bool {
+	value, ok := t.Bytes(key)
+	return ok && t.Decode(key, value, v)
+}
+
+// Bytes returns a row without decoding it, and reports whether the row exists.
+func (t *Txn) Bytes(key string) ([]byte, bool) {
+	if t.err != nil || len(key) > MaxKey {
+		return nil, false
+	}
+	value, err := t.Reader.Get(key)
+	if !errors.Is(err, ErrNotFound) {
+		t.err = err
+	}
+	return value, err == nil
+}
+
+// Decode decodes a row into v, and reports whether the transaction can go on.
+func (t *Txn) Decode(key string, value []byte, v any) bool {
+	t.Fail(t.Codec.Decode(key, value, v))
+	return t.err == nil
+}
+
+// Put encodes v, and stores it.
+func (t *Txn) Put(key string, v any) {
+	value, err := t.Codec.Encode(key, v)
+	t.Fail(err)
+	if t.err == nil {
+		t.err = t.Tx.Put(key, value)
+	}
+}
+
+// Delete removes a row, if it exists.
+func (t *Txn) Delete(key string) {
+	if t.err == nil {
+		t.err = t.Tx.Delete(key)
+	}
+}
+
+// KeyValue is a scanned row. Its key is relative to the scanned prefix.
+type KeyValue[V any] struct {
+	Key   string
+	Value V
+}
+
+// Scan returns at most n rows with the prefix. It starts after the key prefix + after. It stops before the key prefix + end, unless
+// end is empty.
+func Scan[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
+	if t.err != nil {
+		return nil
+	}
+	if after != "" {
+		after = prefix + after
+	}
+
+	t.Fail(t.Reader.Scan(prefix, after, func(key string, value []byte) bool {
+		if end != "" && key[len(prefix):] >= end {
+			return false
+		}
+		all = append(all, KeyValue[V]{Key: key[len(prefix):]})
+		return t.Decode(key, value, &all[len(all)-1].Value) && len(all) < n
+	}))
+	if t.err != nil {
+		return nil
+	}
+	return all
+}
