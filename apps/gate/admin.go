@@ -122,8 +122,7 @@ func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) err
 func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 
 // Orphans returns the blobs or upstream folders of a passport that no row refers to, or all of them if passport is empty. It
-// lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
-// upstream cannot list folders.
+// lists all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.Of(ctx, passport)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
-	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -165,7 +164,7 @@ func TestEraseDeletesFilesWithoutProof(t *testing.T) {
 
 func (s *clockScene) blobNames() (names []string) {
 	s.Helper()
-	s.noError(s.vault.Config.Blobs.(storage.Lister).List(s.Context(), func(name string) error {
+	s.noError(s.vault.Config.Blobs.ListFrom(s.Context(), "", func(name, _ string) error {
 		names = append(names, name)
 		return nil
 	}))

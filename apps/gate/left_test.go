@@ -11,7 +11,6 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
-	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -146,7 +145,7 @@ func (s *scene) wantErasing(g *grant.Grant) {
 }
 
 func countBlobs(s *scene) (n int) {
-	s.noError(s.vault.Config.Blobs.(storage.Lister).List(s.Context(), func(string) error {
+	s.noError(s.vault.Config.Blobs.ListFrom(s.Context(), "", func(string, string) error {
 		n++
 		return nil
 	}))

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
-	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -30,7 +29,7 @@ func (s storeScene) storedFiles() string {
 			}
 		}
 	} else {
-		s.noError(c.Blobs.(storage.Lister).List(ctx, func(name string) error {
+		s.noError(c.Blobs.ListFrom(ctx, "", func(name, _ string) error {
 			blob := must(c.Blobs.Open(ctx, name))
 			all = append(all, string(must(io.ReadAll(blob))))
 			return blob.Close()

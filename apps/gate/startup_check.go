@@ -230,9 +230,9 @@ const maxProbes = 100
 // journal and its marker file were on the same disk.
 func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	var sign string
-	if lister, ok := c.Blobs.(storage.Lister); ok {
+	if c.Blobs != nil {
 		probes := 0
-		err := lister.List(ctx, func(name string) error {
+		err := c.Blobs.ListFrom(ctx, "", func(name, _ string) error {
 			if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
 				sign = "the bucket or the files directory has this gate's files"
 			}

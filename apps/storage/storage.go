@@ -103,19 +103,11 @@ type Blobs interface {
 	Open(ctx context.Context, name string) (io.ReadSeekCloser, error)
 	// Delete removes a blob. An absent blob is no error.
 	Delete(ctx context.Context, name string) error
-}
-
-// Lister is a Blobs that can list its blobs. Without it, a gate cannot find orphans, the blobs that no row refers to.
-type Lister interface {
-	// List calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is put or
+	// ListFrom calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is put or
 	// deleted meanwhile. It skips anything that is not a blob.
-	List(ctx context.Context, fn func(name string) error) error
-}
-
-// ResumableLister is a Lister whose listing can continue where an earlier one has stopped.
-type ResumableLister interface {
-	// ListFrom is like List, and gives fn a position with each name. A listing from that position, or from a prefix of it,
-	// has at least all names that would have followed. The empty position is the beginning.
+	//
+	// fn gets a position with each name. A listing from that position, or from a prefix of it, has at least all names that
+	// would have followed. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 

@@ -134,12 +134,7 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// List implements storage.Lister. It skips objects in subfolders of the prefix.
-func (s *Store) List(ctx context.Context, fn func(name string) error) error {
-	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
-}
-
-// ListFrom implements storage.ResumableLister. A position is a name.
+// ListFrom implements storage.Blobs. A position is a name. It skips objects in subfolders of the prefix.
 func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
 	prefix := strings.TrimPrefix(s.prefix+"/", "/")
 	options := minio.ListObjectsOptions{Prefix: prefix}

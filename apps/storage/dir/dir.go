@@ -282,12 +282,7 @@ func (s *Store) Delete(_ context.Context, name string) error {
 	return nil
 }
 
-// List implements storage.Lister.
-func (s *Store) List(ctx context.Context, fn func(name string) error) error {
-	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
-}
-
-// ListFrom implements storage.ResumableLister. A position is a subdirectory, within which names have no order.
+// ListFrom implements storage.Blobs. A position is a subdirectory, within which names have no order.
 func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
 	start := max(0, strings.Index(alphabet, position))
 	for first := range strings.SplitSeq(alphabet[start:], "") {

@@ -51,9 +51,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 		absent(t, blobs, name)
 	})
 
-	if lister, ok := blobs.(storage.ResumableLister); ok {
-		t.Run("a listing resumes", func(t *testing.T) { resumesListing(t, blobs, lister) })
-	}
+	t.Run("a listing resumes", func(t *testing.T) { resumesListing(t, blobs) })
 
 	t.Run("bad names", func(t *testing.T) {
 		for _, name := range []string{"", "format", "../" + Name()[3:], strings.ToUpper(Name()), Name() + "a"} {
@@ -65,14 +63,14 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	})
 }
 
-func resumesListing(t *testing.T, blobs storage.Blobs, lister storage.ResumableLister) {
+func resumesListing(t *testing.T, blobs storage.Blobs) {
 	for _, first := range "27amz" {
 		name := string(first) + Name()[1:]
 		Must(t, blobs.Put(t.Context(), name, strings.NewReader("x")))
 		defer func() { Must(t, blobs.Delete(t.Context(), name)) }()
 	}
 	list := func(from string) (names, positions []string) {
-		Must(t, lister.ListFrom(t.Context(), from, func(name, position string) error {
+		Must(t, blobs.ListFrom(t.Context(), from, func(name, position string) error {
 			names = append(names, name)
 			positions = append(positions, position)
 			return nil

@@ -38,16 +38,11 @@ type Orphans struct {
 	Provider registry.ID
 }
 
-// List calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
-// cannot list them. Positions are as in storage.ResumableLister.
+// List calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the upstream
+// cannot list them. Positions are as in storage.Blobs.
 func (o *Orphans) List(ctx context.Context, position string, fn func(name, position string) error) error {
-	if lister, ok := o.Blobs.(storage.ResumableLister); ok {
-		return lister.ListFrom(ctx, position, fn)
-	}
-	if lister, ok := o.Blobs.(storage.Lister); ok {
-		return lister.List(ctx, func(name string) error { return fn(name, "") })
-	} else if o.Blobs != nil {
-		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
+	if o.Blobs != nil {
+		return o.Blobs.ListFrom(ctx, position, fn)
 	}
 
 	if err := o.Upstream.verify(ctx); err != nil {
@@ -200,9 +195,9 @@ func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
 	}
 
 	err := rows.Each(ctx, o.Store, "", func(string, rows.Raw) error { return next() })
-	if lister, ok := o.Blobs.(storage.Lister); ok && err == nil {
+	if o.Blobs != nil && err == nil {
 		count = 0
-		err = lister.List(ctx, func(string) error { return next() })
+		err = o.Blobs.ListFrom(ctx, "", func(string, string) error { return next() })
 	}
 	return err == nil, rows.IgnoreStop(err)
 }

@@ -40,7 +40,8 @@ func (noBlobs) Put(_ context.Context, _ string, r io.Reader) error {
 func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 	return nil, storage.ErrNotFound
 }
-func (noBlobs) Delete(context.Context, string) error { return nil }
+func (noBlobs) Delete(context.Context, string) error                               { return nil }
+func (noBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
 
 // ShowBackup verifies a gate's backup, and says what it holds.
 func ShowBackup(ctx context.Context, a *program.Session, backup io.Reader) error {
