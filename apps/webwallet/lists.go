@@ -43,95 +43,59 @@ type providerLists struct {
 
 	mu        sync.Mutex
 	closed    bool
-	countries map[registry.Country]countryList
+	countries map[registry.Country]*countryList
 }
 
-// countryList is the cached state for one country. Its slices are never modified.
+// countryList is the state for one country. providerLists.mu guards it, and its slices are never modified.
 type countryList struct {
-	last     scanResult // the result of the last finished scan
-	complete []provider // the list from the last successful scan
-	running  *scan      // nil if there is none
-}
-
-type scan struct {
-	began  time.Time
-	asked  time.Time // when the first browser requested its result, or zero; guarded by providerLists.mu
-	cancel context.CancelFunc
-	done   chan struct{}
-}
-
-type scanResult struct {
+	// Of the last finished scan.
 	providers []provider
 	ok        bool
 	began     time.Time
 	took      time.Duration
-	asked     bool // a browser requested the list during the scan
 
-	failingSince time.Time // when the first of the consecutive failed scans began; zero if ok
+	complete []provider    // the list from the last successful scan
+	kept     time.Duration // from began until a browser's request starts the next scan
+	keptIdle time.Duration // from began until a prefetch starts the next scan
+	backoff  time.Duration // keptIdle, if the last scan has failed and found nothing
+
+	// Of the running scan.
+	done   chan struct{} // nil if there is none
+	cancel context.CancelFunc
+	asked  time.Time // when the first browser requested its result, or zero
 }
 
-// due reports whether a browser's request should start a new scan.
-func (r scanResult) due() bool {
-	if !r.asked && (!r.ok || r.took < listWait) { // the last scan was a prefetch; if it failed or was fast, rescan so that the visitor gets a fresh list
-		return true
-	}
-
-	kept := keptPerScan * r.took
-	if !r.ok {
-		kept = 2 * r.took
-	}
-	return timeutil.Since(r.began) >= max(kept, listKept)
-}
-
-// dueWhileIdle reports whether a new scan is due even though no browser is requesting the list.
-func (r scanResult) dueWhileIdle() bool {
-	kept := idleKept
-	if !r.ok && len(r.providers) == 0 {
-		failingFor := r.began.Sub(r.failingSince)
-		kept = min(max(keptPerScan*r.took, failingFor, idleRetry), idleKept)
-	}
-	return timeutil.Since(r.began) >= kept
-}
-
-func (r scanResult) outdated() bool { return timeutil.Since(r.began) > listOutdated }
+func (l *countryList) age() time.Duration { return timeutil.Since(l.began) }
 
 // of returns a country's list, and whether it is complete. It waits at most listWait.
 func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete bool) {
-	l, asked := p.ask(c)
-	worthWaiting := l.last.took < listWait || l.last.outdated() // a slow scan will not finish in time, so waiting would only delay the other countries' lists
-	if l.running != nil && worthWaiting {
-		select {
-		case <-l.running.done:
-		case <-time.After(listWait - time.Since(asked)):
-		}
-	}
-
-	p.mu.Lock()
-	last := p.countries[c.Code].last
-	p.mu.Unlock()
-	if last.outdated() {
-		return nil, false
-	}
-	return last.providers, last.ok
-}
-
-// ask starts a scan for a browser's request if one is due. If a scan is running, it also returns when a browser first
-// requested its result.
-func (p *providerLists) ask(c resolverserver.Country) (_ countryList, asked time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.countries[c.Code].last.due() {
-		p.startLocked(c)
+
+	l := p.listOf(c.Code)
+	if l.age() >= l.kept {
+		p.start(c, l)
 	}
 
-	l := p.countries[c.Code]
-	if l.running == nil {
-		return l, time.Time{}
+	if done := l.done; done != nil {
+		l.asked = cmp.Or(l.asked, time.Now())
+		wait := listWait - time.Since(l.asked)
+		if l.took >= listWait && l.age() <= listOutdated { // the scan will not finish in time, so do not delay the other countries' lists
+			wait = 0
+		}
+
+		p.mu.Unlock()
+		select {
+		case <-done:
+		case <-time.After(wait):
+		}
+		p.mu.Lock()
 	}
-	if l.running.asked.IsZero() {
-		l.running.asked = time.Now()
+
+	if l.age() > listOutdated {
+		return nil, false
 	}
-	return l, l.running.asked
+	return l.providers, l.ok
 }
 
 // prefetch starts the scans that are due even without a browser's request. It does not wait for them.
@@ -139,8 +103,8 @@ func (p *providerLists) prefetch(countries []resolverserver.Country) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range countries {
-		if p.countries[c.Code].last.dueWhileIdle() {
-			p.startLocked(c)
+		if l := p.listOf(c.Code); l.age() >= l.keptIdle {
+			p.start(c, l)
 		}
 	}
 }
@@ -161,31 +125,60 @@ func (p *providerLists) keepFresh(ctx context.Context, countries func(context.Co
 	}
 }
 
-// startLocked starts a scan, unless one is running.
-func (p *providerLists) startLocked(c resolverserver.Country) {
-	l := p.countries[c.Code]
-	if p.closed || l.running != nil {
+// listOf returns the state for a country. The caller holds mu.
+func (p *providerLists) listOf(code registry.Country) *countryList {
+	if p.countries == nil {
+		p.countries = map[registry.Country]*countryList{}
+	}
+	if p.countries[code] == nil {
+		p.countries[code] = new(countryList)
+	}
+	return p.countries[code]
+}
+
+// start starts a scan, unless one is running. The caller holds mu.
+func (p *providerLists) start(c resolverserver.Country, l *countryList) {
+	if p.closed || l.done != nil {
 		return
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), scanTimeout)
-	s := &scan{began: time.Now(), cancel: cancel, done: make(chan struct{})}
+	l.done = make(chan struct{})
+	l.cancel = cancel
 	known := l.complete
 	p.scans.Go(func() {
-		defer close(s.done)
 		defer cancel()
+		began := time.Now()
 		providers, err := p.list(ctx, c)
 		if err != nil {
 			providers = p.fillGaps(ctx, c, providers, known)
 		}
-		p.finish(c.Code, scanResult{providers: providers, ok: err == nil, began: s.began, took: time.Since(s.began)})
-	})
 
-	if p.countries == nil {
-		p.countries = map[registry.Country]countryList{}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		l.finish(providers, err == nil, began)
+	})
+}
+
+// finish stores the result of a scan, and decides when the next one is due.
+func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
+	took := time.Since(began)
+	next := countryList{providers: providers, ok: ok, began: began, took: took, complete: providers,
+		kept: max(keptPerScan*took, listKept), keptIdle: idleKept}
+	if !ok {
+		next.complete = l.complete
+		next.kept = max(2*took, listKept)
 	}
-	l.running = s
-	p.countries[c.Code] = l
+	if !ok && len(providers) == 0 {
+		next.backoff = min(max(keptPerScan*took, 2*l.backoff, idleRetry), idleKept)
+		next.keptIdle = next.backoff
+	}
+	if l.asked.IsZero() && (!ok || took < listWait) { // after a failed or fast prefetch, the first visitor gets a fresh list
+		next.kept = 0
+	}
+
+	close(l.done)
+	*l = next
 }
 
 // fillGaps adds the previously known entries that a failed scan did not find. It verifies each again, because the scan may
@@ -219,30 +212,13 @@ func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, 
 	return slices.Concat(found, proved)
 }
 
-func (p *providerLists) finish(code registry.Country, result scanResult) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l := p.countries[code]
-	result.asked = !l.running.asked.IsZero()
-	if !result.ok {
-		result.failingSince = cmp.Or(l.last.failingSince, result.began)
-	}
-
-	l.running = nil
-	l.last = result
-	if result.ok {
-		l.complete = result.providers
-	}
-	p.countries[code] = l
-}
-
 // close ends the scans, and waits for them.
 func (p *providerLists) close() {
 	p.mu.Lock()
 	p.closed = true
 	for _, l := range p.countries {
-		if l.running != nil {
-			l.running.cancel()
+		if l.cancel != nil {
+			l.cancel()
 		}
 	}
 	p.mu.Unlock()
