@@ -135,12 +135,9 @@ func (g *Gate) assembleRouter() {
 }
 
 // features returns what the gate always lists in its metadata.
-func (g *Gate) features() (all []vault.Feature) {
-	if g.config.Revocations != "" {
-		all = append(all, vault.FeatureJournal)
-	}
-	all = append(all, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews, vault.FeatureRewind,
-		vault.FeatureShapes, vault.FeatureSubscribe)
+func (g *Gate) features() []vault.Feature {
+	all := []vault.Feature{vault.FeatureJournal, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews, vault.FeatureRewind,
+		vault.FeatureShapes, vault.FeatureSubscribe}
 	if !g.config.NoNotices {
 		all = append(all, vault.FeatureNotices)
 	}

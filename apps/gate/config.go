@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Config has the settings of a Gate. Provider, Key, Trust, Rows, and Blobs or Upstream are required. The zero
-// value of any other field means its default.
+// Config has the settings of a Gate. Provider, Key, Trust, Rows, Revocations, and Blobs or Upstream are required.
+// The zero value of any other field means its default.
 type Config struct {
 	Settings
 
@@ -58,7 +58,6 @@ type Config struct {
 	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
 	// disk than Rows, and give each gate its own: New refuses a journal that another gate has open. The gate also
 	// writes two small files, with ".seen" and ".lock" after that name.
-	// Without a journal, the gate cannot detect that its store has lost commits, and Restore pauses all grants.
 	Revocations string
 
 	// TempDir is where the replay of a long journal keeps a temporary file, of about the journal's size. A backup keeps its list
@@ -172,8 +171,8 @@ func (c *Config) complete() error {
 
 	c.Settings = setting.WithDefaults(c.Settings)
 	switch {
-	case c.Key == nil || c.Trust == nil || c.Rows == nil:
-		return errors.New("gate.Config needs the fields Key, Trust and Rows")
+	case c.Key == nil || c.Trust == nil || c.Rows == nil || c.Revocations == "":
+		return errors.New("gate.Config needs the fields Key, Trust, Rows and Revocations")
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("gate.Config needs either the field Blobs or Upstream")
 	}

@@ -53,7 +53,8 @@ func Example() {
 	}
 	defer blobs.Close()
 
-	g, err := gate.New(ctx, gate.Config{Provider: provider, Key: key, Trust: trust, Rows: rows, Blobs: blobs})
+	g, err := gate.New(ctx, gate.Config{Provider: provider, Key: key, Trust: trust, Rows: rows, Blobs: blobs,
+		Revocations: filepath.Join(data, "revocations")})
 	if err != nil {
 		log.Fatal(err)
 	}

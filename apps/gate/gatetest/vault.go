@@ -79,9 +79,13 @@ func (w *World) Stores(c *gate.Config) {
 	}
 }
 
-// Sibling returns another gate with v.Config. It knows nothing but what is in the stores.
+// Sibling returns another gate with v.Config. It knows nothing but what is in the stores. Unless v.Config names a
+// journal, the gate gets a new one.
 func (v *Vault) Sibling() *gate.Gate {
 	c := v.Config
+	if c.Revocations == "" {
+		c.Revocations = filepath.Join(v.w.T.TempDir(), "journal")
+	}
 	c.Trust = countedTrust{c.Trust, &v.w.underWay}
 	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)

@@ -146,7 +146,11 @@ func (d *deployment) newStores(v *testVault) {
 
 // start opens a gate with the vault's current settings, and sends all further requests to it.
 func (d *deployment) start(v *testVault) {
-	g, err := gate.New(d.t.Context(), v.config)
+	c := v.config
+	if c.Revocations == "" {
+		c.Revocations = filepath.Join(d.t.TempDir(), "journal")
+	}
+	g, err := gate.New(d.t.Context(), c)
 	d.check(err)
 	d.t.Cleanup(func() { g.Close() })
 	v.gate.Store(g)

@@ -30,7 +30,7 @@ import (
 // A line without its semicolon was torn by a crash or a full disk. Its entry was either written again or never acknowledged.
 // Each write begins with a newline, so that a torn line cannot damage the next one.
 type File struct {
-	file    *os.File // nil if the gate has no journal
+	file    *os.File
 	lock    *flock.Flock
 	id      string
 	writing chan struct{}         // a semaphore that limits the goroutines which a hung disk can block
@@ -39,13 +39,8 @@ type File struct {
 
 const journalHeader = "dcann-revocations %d %s\n"
 
-// Open opens and locks the journal at path, and creates it if necessary. With an empty path it returns a journal that
-// discards all entries.
+// Open opens and locks the journal at path, and creates it if necessary.
 func Open(path string, log *slog.Logger) (*File, error) {
-	if path == "" {
-		return &File{id: "none"}, nil
-	}
-
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, rows.FormatFirst, rows.RandomName()), 0o600); err != nil {
 			return nil, fmt.Errorf("cannot create the revocation journal: %w", err)
@@ -80,10 +75,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 // ID returns the random id in the journal's first line.
 func (j *File) ID() string { return j.id }
 
-// Enabled reports whether the gate has a journal.
-func (j *File) Enabled() bool { return j.file != nil }
-
-// Path returns the path of a journal that is enabled.
+// Path returns the path of the file.
 func (j *File) Path() string { return j.file.Name() }
 
 // ReadHeader reads the first line of a journal, and returns the journal's id.
@@ -98,10 +90,6 @@ func ReadHeader(r *bufio.Reader) (id string, _ error) {
 
 // Append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.
 func (j *File) Append(entries ...string) (err error) {
-	if j.file == nil {
-		return nil
-	}
-
 	var lines []byte
 	for _, text := range entries {
 		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, Checksum(text))
@@ -137,11 +125,8 @@ var errSlowJournal = errors.New("the write to the revocation journal timed out: 
 // Checksum returns the CRC-32 of a line's text, in hexadecimal.
 func Checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
-// Size returns the length of the file in bytes, or 0 without a journal.
+// Size returns the length of the file in bytes.
 func (j *File) Size() (int64, error) {
-	if j.file == nil {
-		return 0, nil
-	}
 	info, err := j.file.Stat()
 	if err != nil {
 		return 0, err
@@ -158,12 +143,7 @@ func (j *File) After(offset int64) io.Reader {
 }
 
 // Close closes the file, and releases its lock.
-func (j *File) Close() error {
-	if j.file == nil {
-		return nil
-	}
-	return errors.Join(j.file.Close(), j.lock.Close())
-}
+func (j *File) Close() error { return errors.Join(j.file.Close(), j.lock.Close()) }
 
 // LineError says that a line of a journal cannot be replayed.
 type LineError struct {

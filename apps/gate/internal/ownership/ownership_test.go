@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -56,10 +57,13 @@ func (b *markedBucket) WriteMark(_ context.Context, _, text string) error {
 // startGate takes the steps of a gate's start. Its store has the ID "own", and its journal the ID "none".
 func startGate(t *testing.T, content map[string]any, bucket *markedBucket) *Claim {
 	store := storeWith(t, content)
-	noJournal, err := journal.Open("", nil)
+	path := filepath.Join(t.TempDir(), "journal")
+	check(t, os.WriteFile(path, []byte("dcann-revocations 1 none\n"), 0o600))
+	own, err := journal.Open(path, nil)
 	check(t, err)
-	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, noJournal, rows.Gate{ID: "own"}, rollback.Marker{})
+	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.Gate{ID: "own"}, rollback.Marker{})
 	check(t, err)
+	t.Cleanup(func() { check(t, guard.CloseFiles()) })
 
 	mark, err := ReadMark(t.Context(), bucket, "")
 	check(t, err)

@@ -102,14 +102,11 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 		log:         c.Log,
 		readOnly:    c.ReadOnly,
 		checkLock:   make(chan struct{}, 1),
-		needsReplay: j.Enabled(),
+		needsReplay: true,
 	}
 	gd.reconnect, _ = s.Rows.(storage.Reconnector)
 	gd.state.Store(&RestoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
-	if !j.Enabled() {
-		return gd, nil
-	}
 
 	hasCustomers, err := s.HasRows(ctx, rows.PrefixPlace)
 	if err != nil {
@@ -231,10 +228,6 @@ func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposi
 // AddPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
 // to the journal.
 func (gd *Guard) AddPending(ending journal.Ending) bool {
-	if !gd.journal.Enabled() {
-		return false
-	}
-
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
 	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
 	if err != nil && !known {
@@ -273,25 +266,18 @@ func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 // updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
 // verified first.
 func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
-	ifVerified := func(tx storage.Tx) error {
-		if gd.verified.Load() < gd.generation() {
-			return errUnverified
-		}
-		return fn(tx)
-	}
-
 	defer gd.dirty.Store(true)
-	if !gd.journal.Enabled() {
-		return gd.Rows.Update(ctx, ifVerified)
-	}
 
 	// Concurrent updates use different stamps, numbered by slot, so that they do not all wait for one row.
 	slot := gd.stamps.acquireSlot()
 	defer gd.stamps.releaseSlot(slot)
 	var committed *stampedTx
 	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error {
+		if gd.verified.Load() < gd.generation() {
+			return errUnverified
+		}
 		committed = tx
-		return ifVerified(tx)
+		return fn(tx)
 	})
 	if err == nil && committed.wroteCustomerData && !gd.readOnly {
 		gd.stamps.recordWrite()
@@ -325,8 +311,6 @@ func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) err
 
 func (gd *Guard) internalStore() rows.Store {
 	s := gd.stamps.store
-	if gd.journal.Enabled() {
-		s.Rows = internalRows{s.Rows, gd.stamps}
-	}
+	s.Rows = internalRows{s.Rows, gd.stamps}
 	return s
 }

@@ -96,9 +96,6 @@ func (f Marker) encode(journalID string) []byte {
 // MarkerOf reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
 // customers.
 func MarkerOf(j *journal.File) (Marker, error) {
-	if !j.Enabled() {
-		return Marker{}, nil
-	}
 	marker, err := ReadMarker(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
 	if marker.store == "" && journal.ReadEntries(j.After(0), stopAtFirst) == rows.ErrStopIteration {

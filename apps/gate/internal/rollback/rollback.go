@@ -174,7 +174,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 		case behind:
 			gd.invalidations.Add(1)
 			err = gd.recordRollback(ctx, seen, knownRestore)
-		case gd.needsReplay || awaited && gd.journal.Enabled(): // at startup, or after a rollback
+		case gd.needsReplay || awaited: // at startup, or after a rollback
 			gd.invalidations.Add(1)
 			err = gd.catchUp(ctx, offset, awaited)
 		default: // the store is up to date

@@ -221,7 +221,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	return err
 }
 
-// stampedTx is a transaction at a gate with a journal. It tracks what was written, and collects the journal entries.
+// stampedTx is a transaction that tracks what was written, and collects the journal entries.
 type stampedTx struct {
 	storage.Tx
 	wrote             bool
