@@ -8,8 +8,8 @@ type Codec interface {
 	Decode(key string, value []byte, v any) error
 }
 
-// Txn reads and writes typed rows within one View or Update. Its first error is sticky: its methods then do nothing, and the caller
-// must end the transaction with Err.
+// Txn reads and writes typed rows within one View or Update. Its first error is sticky: its methods then do nothing, and the
+// caller must end the transaction with Err.
 type Txn struct {
 	Reader Reader
 	Tx     Tx // nil in a view
@@ -80,8 +80,8 @@ type KeyValue[V any] struct {
 	Value V
 }
 
-// Scan returns at most n rows with the prefix. It starts after the key prefix + after. It stops before the key prefix + end, unless
-// end is empty.
+// Scan returns at most n rows with the prefix. It starts after the key prefix + after. It stops before the key prefix + end,
+// unless end is empty.
 func Scan[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
 	if t.err != nil {
 		return nil

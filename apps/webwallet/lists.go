@@ -80,7 +80,7 @@ func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete boo
 	if done := l.done; done != nil {
 		l.asked = cmp.Or(l.asked, time.Now())
 		wait := listWait - time.Since(l.asked)
-		if l.took >= listWait && l.age() <= listOutdated { // the scan will not finish in time, so do not delay the other countries' lists
+		if l.took >= listWait && l.age() <= listOutdated { // waiting would only delay the other countries' lists
 			wait = 0
 		}
 

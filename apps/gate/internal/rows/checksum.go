@@ -43,8 +43,8 @@ func HasChecksum(value []byte) bool {
 	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }
 
-// Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. That method replaces v with a value
-// that allows nothing, such as a revoked grant, and the transaction continues.
+// Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. That method replaces v with a
+// value that allows nothing, such as a revoked grant, and the transaction continues.
 func (d *rowCache) Decode(key string, value []byte, v any) error {
 	err := DecodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {
