@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/journal"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
+	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -59,7 +60,11 @@ func (g *Gate) AddUnprovedPlace(ctx context.Context, id registry.ID, folder stri
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row rows.Grant
-	return new(rows.Txn).Decode(key, value, &row) && row.IsLive()
+	err := rows.InTx(storage.Discard{}, func(t *rows.Txn) error {
+		t.Decode(key, value, &row)
+		return nil
+	})
+	return err == nil && row.IsLive()
 }
 
 // AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.

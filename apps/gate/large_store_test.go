@@ -171,6 +171,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 3)
 
 		// Alice joins again before the pass.
+		blobs.listings.Store(0) // storedFiles has listed them
 		s.noError(s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
 		time.Sleep(2 * time.Minute)
 		s.equal("blob listings", blobs.listings.Load(), int64(1))

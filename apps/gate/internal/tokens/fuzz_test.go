@@ -1,6 +1,8 @@
 package tokens
 
 import (
+	"context"
+	"io"
 	"path/filepath"
 	"testing"
 	"time"
@@ -25,10 +27,16 @@ func FuzzBearer(f *testing.F) {
 	row := rows.Gate{Tokens: []rows.TokenSecret{{Key: secret}}}
 	s := rows.NewStore(db)
 	now := func() time.Time { return time.Unix(1, 0) }
-	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now}, new(journal.File), row, rollback.Marker{})
+	own, err := journal.Open(filepath.Join(f.TempDir(), "journal"), nil)
 	if err != nil {
 		f.Fatal(err)
 	}
+	replay := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
+	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now, Replay: replay}, own, row, rollback.Marker{})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Cleanup(func() { guard.CloseFiles() })
 
 	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now}}
 	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
