@@ -191,6 +191,7 @@ func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.vault.Config.Provider = s.shop.ID
+		s.vault.Config.Revocations = filepath.Join(t.TempDir(), "revocations")
 		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {
 			t.Fatalf("%v, want a refusal that names the owner", err)
 		}
