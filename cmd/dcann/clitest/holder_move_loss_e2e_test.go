@@ -186,7 +186,7 @@ func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 		d.oldVault.intercept(nil)
 		d.laptop.upload("purchases/2026.json", "shoes")
 		failReads("0-missing")
-		d.laptop.expectExit(program.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitRefused, "missing at the old vault Old Vault: 0-missing.", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
 
 		d.oldVault.intercept(nil) // the provider restores it
@@ -262,7 +262,7 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 		d.tamperWithFiles(root, "missing", "")
 
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-		p.expectExit(program.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
+		p.expectExit(program.ExitRefused, "missing at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		d.expectShopReads(g, "shoes")
 
 		d.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
