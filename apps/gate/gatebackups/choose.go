@@ -81,9 +81,9 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
-// addOwnJournals is addJournals for a backup whose name has no timeline. It adds the timeline that the operator has named, or
-// else those that the gates have served. If any other has entries that js lacks, the operator must choose, even if it is the only
-// one: it may be a drill's, or that of a gate whose machine is lost.
+// addOwnJournals is addJournals for a backup whose name has no timeline. It adds the journals of the timeline in --timeline.
+// Without that flag, it adds the timelines that the gates have served, and fails if another timeline has entries that js lacks.
+// Only the operator knows whether those entries are from a drill, or from a gate whose machine is lost.
 func addOwnJournals(ch *backups.Choice, c backups.Catalog, served []string, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
