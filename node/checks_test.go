@@ -2,6 +2,7 @@ package node
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -18,10 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A member's check reaches every reader once. Only the operator gets a witness's address.
-func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
-	t.Parallel()
-	down := httptest.NewServer(http.NotFoundHandler())
+// brokenWitness returns a trust file whose quorum is a witness that answers only with this status, and the witness's address.
+func brokenWitness(t *testing.T, status int) (witnesses, host string) {
+	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	t.Cleanup(down.Close)
 	cosigner, err := witness.NewCosigner("w.example", testkit.Key())
 	if err != nil {
@@ -32,10 +32,17 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	trust := "log " + otherLog + "\nwitness one " + cosigner.Key() + " " + down.URL + "\nquorum one\n"
-	witnesses := filepath.Join(t.TempDir(), "witnesses.txt")
+	witnesses = filepath.Join(t.TempDir(), "witnesses.txt")
 	if err := os.WriteFile(witnesses, []byte(trust), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return witnesses, strings.TrimPrefix(down.URL, "http://")
+}
+
+// A member's check reaches every reader once. Only the operator gets a witness's address.
+func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
+	t.Parallel()
+	witnesses, host := brokenWitness(t, http.StatusNotFound)
 	policy, _ := signedPolicy(t, "xa")
 	n := runNode(t, func(c *Config) {
 		c.Dev = false
@@ -51,7 +58,6 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		return w.Body.Bytes()
 	}
-	host := strings.TrimPrefix(down.URL, "http://")
 	var o wire.Overview
 	testkit.Eventually(t, "a note names the witness", func() bool {
 		err := wire.Decode(get(n.adminServer().Handler, wire.PathCluster), &o)
@@ -71,6 +77,32 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		if got := string(get(n.publicHandler(), path)); !strings.Contains(got, want) || strings.Contains(got, host) {
 			t.Errorf("%s: got %s, want %q, and no address of a witness", path, got, want)
 		}
+	}
+}
+
+// Only the leader consults the witnesses, but the operator may ask any node for the status.
+func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
+	t.Parallel()
+	witnesses, _ := brokenWitness(t, http.StatusServiceUnavailable)
+	signer := testkit.Key()
+	nodes := runNodes(t, func(c *Config) {
+		c.LogHost = "registry.example"
+		c.CheckpointSigner = signer
+		c.Witnesses = witnesses
+	}, func(*Node) {})
+
+	for _, n := range nodes {
+		testkit.Until(t, func() error {
+			w := httptest.NewRecorder()
+			n.adminServer().Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, wire.PathCluster, nil))
+
+			var o wire.Overview
+			err := wire.Decode(w.Body.Bytes(), &o)
+			if err == nil && !strings.Contains(strings.Join(o.Warnings, "\n"), "too few witnesses") {
+				return fmt.Errorf("%s warns of %q, want the leader's lack of witnesses", o.Node, o.Warnings)
+			}
+			return err
+		})
 	}
 }
 

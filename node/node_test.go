@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
+	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -52,6 +53,34 @@ func runNode(t *testing.T, change func(*Config)) *running {
 	r := launch(t, change, func(*Node) {})
 	r.await(t)
 	return r
+}
+
+// runNodes runs a registry of three nodes. The arguments are as for launch.
+func runNodes(t *testing.T, change func(*Config), prepare func(*Node)) (nodes []*running) {
+	t.Helper()
+	authority := newTestAuthority(t)
+	policy, _ := signedPolicy(t, DefaultDevCountry)
+	var members []peerrpc.Peer
+	for i := range 3 {
+		members = append(members, peerrpc.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
+	}
+
+	for _, m := range members {
+		nodes = append(nodes, launch(t, func(c *Config) {
+			c.Dev = false
+			c.Policy = policy
+			c.Name = m.Name
+			c.NodeListen = m.Address
+			c.Nodes = members
+			c.NodeCert, c.NodeKey, c.NodeCA = authority.issue(m.Name)
+			change(c)
+		}, prepare))
+	}
+
+	for _, n := range nodes {
+		n.await(t)
+	}
+	return nodes
 }
 
 // await waits until the node is ready.

@@ -4,7 +4,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"slices"
 	"testing"
@@ -12,35 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
-	"github.com/dcann/dcann/node/peerrpc"
 )
-
-// runNodes runs a registry of three nodes. It calls prepare with each node before the node runs.
-func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
-	t.Helper()
-	authority := newTestAuthority(t)
-	policy, _ := signedPolicy(t, DefaultDevCountry)
-	var members []peerrpc.Peer
-	for i := range 3 {
-		members = append(members, peerrpc.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
-	}
-
-	for _, m := range members {
-		nodes = append(nodes, launch(t, func(c *Config) {
-			c.Dev = false
-			c.Policy = policy
-			c.Name = m.Name
-			c.NodeListen = m.Address
-			c.Nodes = members
-			c.NodeCert, c.NodeKey, c.NodeCA = authority.issue(m.Name)
-		}, prepare))
-	}
-
-	for _, n := range nodes {
-		n.await(t)
-	}
-	return nodes
-}
 
 // openIdleConnections opens many connections to address and sends nothing on them. They stay open until the test ends,
 // unless the node closes them.
@@ -59,7 +30,7 @@ func openIdleConnections(t *testing.T, address string, count int) {
 // They need those ports to ask each other for votes.
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
-	nodes := runNodes(t, func(n *Node) {
+	nodes := runNodes(t, func(*Config) {}, func(n *Node) {
 		// Reopen each node's port with a handshake timeout of an hour.
 		config := n.peerConfig()
 		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // strangers do not leave by themselves

@@ -33,6 +33,22 @@ var directWriters = map[string]string{
 	"it opens the console": "program/keyring_env.go",
 }
 
+// commandLibraries do the work of commands, outside cmd. So they too get paths that a user has typed.
+var commandLibraries = []string{
+	"apps/demo", "apps/gate/admin", "apps/orgserver", "federation/board", "federation/cosigner", "federation/keeper",
+	"internal/keyring", "internal/server", "node/accreditation", "node/provision", "resolver/watch",
+}
+
+// directWritersInLibraries is directWriters for commandLibraries.
+var directWritersInLibraries = map[string]string{
+	"the program chooses the names": "apps/demo/ apps/gate/admin/backup_origin.go federation/cosigner/checks.go " +
+		"internal/server/first_start.go node/accreditation/desk/desk.go node/accreditation/desk/notes.go " +
+		"resolver/watch/state.go resolver/watch/changes/store.go",
+	"it writes a declared target":        "internal/server/ready_file.go",
+	"it fills a cluster's own directory": "node/provision/files.go",
+	"it edits a file that it has parsed": "node/provision/voters.go",
+}
+
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
 	`(WriteFile|WriteVia|Replace|Create|OpenFile|Rename|RenameToNew|Remove|RemoveAll|Truncate|CopyFS|Save|Begin|Adopt)$|^bolt\.Open$`)
 
@@ -63,16 +79,24 @@ func TestNoCommandWritesAFileDirectly(t *testing.T) {
 		t.Errorf("in a planted command, found only %q", found)
 	}
 
+	expectNoDirectWrites(t, "../internal/", ".", directWriters)
+	for _, library := range commandLibraries {
+		expectNoDirectWrites(t, "../../../", library, directWritersInLibraries)
+	}
+}
+
+// expectNoDirectWrites checks the source files below dir. Both dir and the exceptions are relative to root.
+func expectNoDirectWrites(t *testing.T, root, dir string, exceptions map[string]string) {
 	var allowed []string
-	for _, files := range directWriters {
+	for _, files := range exceptions {
 		allowed = append(allowed, strings.Fields(files)...)
 	}
-	err := fs.WalkDir(os.DirFS("../internal"), ".", func(name string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(root), dir, func(name string, _ fs.DirEntry, err error) error {
 		exempt := slices.Contains(allowed, name) || slices.Contains(allowed, path.Dir(name)+"/")
 		if err != nil || exempt || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
 			return err
 		}
-		if found := directWrites(t, textOf("../internal/"+name)); found != nil {
+		if found := directWrites(t, textOf(root+name)); found != nil {
 			t.Errorf("%s uses %q: declare a program.Target, and call Session.Write", name, found)
 		}
 		return nil
