@@ -107,6 +107,13 @@ trap 'exit 130' INT TERM
 # build PACKAGE …: puts these programs of the repository into bin, without cgo as in a release
 build() { (cd "$repository" && CGO_ENABLED=0 go build -o "$bin" "$@"); }
 
+# go_bench PACKAGE NAME FLAG …: has a Go benchmark measure bin/dcann. The rows that it prints go to the file report
+go_bench() {
+  DCANN=$bin/dcann CGO_ENABLED=0 go test -C "$repository" -tags e2e "$1" -run '^$' -bench "$2" -benchtime 1x -timeout 0 "${@:3}" |
+    tee "$base/output" >&2
+  grep '^|' "$base/output" >"$base/report" || die "no benchmark has the name $2"
+}
+
 median() { sort -g | awk '{v[NR]=$1} END {print NR%2 ? v[(NR+1)/2] : (v[NR/2]+v[NR/2+1])/2}'; }
 most() { sort -g | tail -n 1; }
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", b ? a/b : 0}'; }

@@ -18,14 +18,14 @@ memory_for() {
   fi
 }
 
-build ./scripts/bench/steady
 : >"$base/size.tsv"
 for ((size = small; size <= n; size *= 10)); do
   grown $size
   say "$size passports"
   clone "$kept" "$base/copy"
-  "$bin/steady" -dcann "$bin/dcann" -dir "$base/copy" -size $size -memory "$(memory_for $size)" \
-    -rounds "$rounds" -duration "${duration}s" >"$base/report"
+  go_bench ./scripts/bench/steady Size -dir "$base/copy" -size $size -memory "$(memory_for $size)" \
+    -rounds "$rounds" -duration "${duration}s"
+  sed -i 's/^| //; s/ |$//; s/ | /\t/g' "$base/report"
 
   [ -s "$base/size.tsv" ] || head -n 1 "$base/report" >"$base/size.tsv"
   tail -n 1 "$base/report" >>"$base/size.tsv"

@@ -74,12 +74,8 @@ measure_compare() {
 }
 
 measure_batch() {
-  local size=$((small < 10000 ? small : 10000)) took used unverified
-  build ./scripts/countries
-  (cd "$repository" && "$bin/countries" -binary "$bin/dcann" -cold "$rounds" -n $size) >"$base/report"
-  read -r took used unverified <"$base/report"
-  row "a cold batch of $size at a resolver in front of ten countries" '' "$took s" \
-    "$used s of processor time, with the nodes'; $unverified s from the warm nodes, unverified"
+  go_bench ./scripts/e2e/countries ColdBatch -passports "$small" -rounds "$rounds"
+  mapfile -t -O "${#rows[@]}" rows <"$base/report"
 }
 
 # kill_under_load NAME COMMAND …: kills that member while the command writes, and sets gap to its longest pause in ms
@@ -126,18 +122,19 @@ measure_failover() {
   rm -rf "$base/cluster" "$base/etcd"
 }
 
-# from_afar PARTS: runs these parts of scripts/bench/distance, which have commas between
+# from_afar NAME PARTS: runs a benchmark of scripts/e2e/distance, or those of its parts that have commas between
 from_afar() {
-  local parts
-  IFS=, read -ra parts <<<"$1"
-  build ./scripts/bench/distance
-  (cd "$repository" && "$bin/distance" -dcann "$bin/dcann" -other "$other" -n "$small" -rounds "$rounds" \
-    -duration "${duration}s" -idle "${idle}s" "${parts[@]}") | tee "$base/report" >&2
-  mapfile -t -O "${#rows[@]}" rows <"$base/report"
+  local parts part
+  IFS=, read -ra parts <<<"${2:-.*}"
+  for part in "${parts[@]}"; do
+    go_bench ./scripts/e2e/distance "$1/^$part\$" -other "$other" -passports "$small" -rounds "$rounds" \
+      -duration "${duration}s" -idle "${idle}s"
+    mapfile -t -O "${#rows[@]}" rows <"$base/report"
+  done
 }
 
-measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback,again}"; }
-measure_follow() { from_afar "${1:-changes,cache,table,polls}"; }
+measure_distance() { from_afar Distance "$1"; }
+measure_follow() { from_afar Follow "$1"; }
 
 [ $# -gt 0 ] || set -- resolves creates gate batch failover ${other:+compare}
 for wanted; do

@@ -14,7 +14,6 @@ for wanted; do
   esac
 done
 
-build ./scripts/bench/traffic
 for wanted; do
   if [ "$wanted" = growth ]; then grown "$small"; else grown "$n"; fi
   say "$wanted"
@@ -25,9 +24,8 @@ for wanted; do
     cp -a "${other_base:-$base}/grown-$n/." "$base/other"
   fi
 
-  "$bin/traffic" -dcann "$bin/dcann" -dir "$base/copy" -other "$other" -other-dir "$base/other" \
-    -memory "${memory_limit:-0}" -rounds "$rounds" -duration "${duration}s" "$wanted" >"$base/report"
-  cat "$base/report" >&2
+  go_bench ./scripts/bench/traffic "Traffic/$wanted" -dir "$base/copy" -other "$other" -other-dir "$base/other" \
+    -memory "${memory_limit:-0}" -rounds "$rounds" -duration "${duration}s"
   mapfile -t -O "${#rows[@]}" rows <"$base/report"
   rm -rf "$base/copy" "$base/other"
 done

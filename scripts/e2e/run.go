@@ -28,7 +28,7 @@ func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 const Timeout = 10 * time.Minute
 
 // Run runs a program and returns its output. If the program fails, so does the test, and shows the output.
-func Run(t *testing.T, dir string, env []string, name string, args ...string) string {
+func Run(t testing.TB, dir string, env []string, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -103,10 +104,15 @@ func write(dir, name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Command returns a command whose process joins the group before the program starts.
+// Prefix returns the words before a command whose process joins the group before the program starts.
+func (g *Group) Prefix() []string {
+	return []string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.dir, "cgroup.procs")}
+}
+
+// Command returns a command with that prefix.
 func (g *Group) Command(program string, args ...string) *exec.Cmd {
-	shell := []string{"-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.dir, "cgroup.procs"), program}
-	return exec.Command("sh", append(shell, args...)...)
+	argv := slices.Concat(g.Prefix(), []string{program}, args)
+	return exec.Command(argv[0], argv[1:]...)
 }
 
 // Close removes the group.

@@ -93,7 +93,7 @@ func (s *Site) StartConnector() Connector {
 	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
 		issuer, callback, Localhost(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
-	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", company)
+	s.Accredit(company)
 	s.Run("wallet init --wallet dora --sheet dora.txt") // it waits for its proof, so the accreditation is proved too
 	webhook := s.RefuseWebhooks(application)
 	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)

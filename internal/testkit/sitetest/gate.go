@@ -30,12 +30,9 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	s.Save("trust.txt", s.Run("trust"))
 	s.Env = append(s.Env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+Timeout.String())
 
-	s.NewKeys("vault", "vault-sign")
 	address := s.AddressOn("127.0.0.1")
-	g.Vault = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
-		Localhost(address))
+	g.Vault = s.Register("vault", "--name Vault --role provider --endpoint http://%s/", Localhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
-	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Vault)
 	g.Shop = s.NewShop()
 	s.Run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 

@@ -42,6 +42,20 @@ func (s *Site) OneNode() (url string) {
 	return url
 }
 
+// DevNode starts a node of the country xz, whose data are in the directory registry. It directs all commands to that node,
+// and has them verify with trust.txt.
+func (s *Site) DevNode() (node *Process, address string) {
+	s.T.Helper()
+	address = s.AddressOn("127.0.0.1")
+	node = s.NewServer("registry", "serve --dev --country xz --data registry --min-free 1MiB --http %s", address)
+	s.Env = append(s.Env, "DCANN_REGISTRY="+node.StartReady())
+	s.Accreditation = "registry/accreditation.pem"
+
+	s.Save("trust.txt", s.Run("trust --retry %v", Timeout)) // a node is ready before its first checkpoint
+	s.Env = append(s.Env, "DCANN_TRUST="+s.Path("trust.txt"))
+	return node, address
+}
+
 // NewKeys makes the key file NAME.pem for each name.
 func (s *Site) NewKeys(names ...string) {
 	s.T.Helper()
@@ -50,24 +64,32 @@ func (s *Site) NewKeys(names ...string) {
 	}
 }
 
-// NewVault registers a provider in xa, and has it accredited.
-func (s *Site) NewVault() (id string) {
+// Register creates an organisation with further flags, and has it accredited. Its keys are in NAME.pem and NAME-sign.pem.
+func (s *Site) Register(name, format string, args ...any) (id string) {
 	s.T.Helper()
-	s.NewKeys("vault", "vault-sign")
-	id = s.Run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider " +
-		"--endpoint https://vault.example/")
-	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	s.NewKeys(name, name+"-sign")
+	id = s.Run("org create --rotation %s.pem --sign-key %[1]s-sign.pem %s", name, fmt.Sprintf(format, args...))
+	s.Accredit(id)
 	return id
 }
 
-// NewShop registers a company with a use in xa, and has it accredited.
+// Accredit makes an organisation active.
+func (s *Site) Accredit(id string) {
+	s.T.Helper()
+	s.Run("org status --accreditation-key %s --status active %s", s.Accreditation, id)
+}
+
+// NewVault registers a provider, and has it accredited.
+func (s *Site) NewVault() (id string) {
+	s.T.Helper()
+	return s.Register("vault", "--name Vault --role provider --endpoint https://vault.example/")
+}
+
+// NewShop registers a company with a use, and has it accredited.
 func (s *Site) NewShop() (id string) {
 	s.T.Helper()
-	s.NewKeys("shop", "shop-sign")
-	id = s.Run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
+	return s.Register("shop", "--name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
-	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
-	return id
 }
 
 // PublicStrand has the flags of a public strand for purchases.

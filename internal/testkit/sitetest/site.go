@@ -1,5 +1,6 @@
 // Package sitetest types dcann commands in a temporary directory, and runs the servers that they start as real processes.
-// A test can switch the program between commands, as an upgrade does. Start reading at site.go.
+// A test can switch the program between commands, as an upgrade does, and run commands in a namespace or a cgroup.
+// Start reading at site.go. server.go starts and stops servers, and drill.go is for tests of several goroutines.
 package sitetest
 
 import (
@@ -11,11 +12,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/probe"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -25,25 +26,96 @@ const Timeout = 2 * time.Minute
 
 // A Site is a directory in which a user types commands. Its methods end the test on a failure, unless they return an error.
 type Site struct {
-	T       *testing.T
-	Dir     string // a short path: it holds sockets
-	Program string // the dcann that the next command runs
-	Env     []string
+	T              testing.TB
+	Dir            string // a short path: it holds sockets
+	Program        string // the dcann that the next command runs
+	Env            []string
+	Prefix         []string      // the words before the program, such as those that enter a namespace
+	CommandTimeout time.Duration // ends a command that hangs
+	Accreditation  string        // the key file with which Register accredits
 
 	Running    map[string]*Process // by the names given to Start
 	Addresses  []string            // all that the site has reserved
 	Registries map[string]string   // the URL of each country's first node
+
+	keepsLogs bool
 }
 
-// New makes an empty site, at which this tree's program is in use.
-func New(t *testing.T) *Site {
-	s := &Site{T: t, Program: proc.Binary(t), Running: map[string]*Process{}, Registries: map[string]string{}}
+// New makes an empty site, at which Program is in use. Its commands retry until Timeout, and wait for no proof.
+func New(t testing.TB) *Site {
+	s := NewPlain(t, Program(t))
+	s.Env = append(s.Env, "DCANN_RETRY="+Timeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true")
+	return s
+}
+
+// NewPlain makes an empty site whose commands have their default settings. program is an absolute path.
+func NewPlain(t testing.TB, program string) *Site {
+	s := &Site{T: t, Program: program, CommandTimeout: 2 * Timeout, Accreditation: "xa/accreditation.pem",
+		Running: map[string]*Process{}, Registries: map[string]string{}}
 	var err error
 	s.Dir, err = os.MkdirTemp("", "site-")
 	s.Must(err)
-	t.Cleanup(func() { s.Must(os.RemoveAll(s.Dir)) })
-	s.Env = []string{"HOME=" + s.Dir, "DCANN_RETRY=" + Timeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true"}
+	s.Env = []string{"HOME=" + s.Dir}
+
+	t.Cleanup(func() {
+		if s.keepsLogs && t.Failed() {
+			t.Logf("The logs and data are in %s. The logs end with:\n%s", s.Dir, s.lastLines())
+		} else if err := os.RemoveAll(s.Dir); err != nil {
+			t.Error(err)
+		}
+	})
 	return s
+}
+
+// Program returns the dcann that the variable DCANN names, or else that of this tree with these build tags.
+func Program(t testing.TB, tags ...string) string {
+	t.Helper()
+	given := os.Getenv("DCANN")
+	if given == "" {
+		return proc.Binary(t, tags...)
+	}
+
+	path, err := filepath.Abs(given)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// SkipIfShort skips a test that is not part of its suite's short form.
+func SkipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not part of the short form")
+	}
+}
+
+// With returns a site in the same directory, whose commands have further variables.
+func (s *Site) With(env ...string) *Site {
+	other := *s
+	other.Env = slices.Concat(s.Env, env)
+	return &other
+}
+
+// Under returns a site in the same directory, whose commands have a longer prefix.
+func (s *Site) Under(prefix ...string) *Site {
+	other := s.With("PATH=" + os.Getenv("PATH")) // the prefix may run further programs
+	other.Prefix = slices.Concat(s.Prefix, prefix)
+	return other
+}
+
+// Limited returns a site in the same directory, whose processes together may use so many bytes. It needs root on Linux.
+func (s *Site) Limited(memory int64) (*Site, error) {
+	group, err := cgroup.New(memory)
+	if err != nil {
+		return nil, err
+	}
+	s.T.Cleanup(func() {
+		if err := group.Close(); err != nil {
+			s.T.Error(err)
+		}
+	})
+	return s.Under(group.Prefix()...), nil
 }
 
 // Must ends the test on an error.
@@ -71,17 +143,21 @@ func (s *Site) Read(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// Command splits line at spaces. The command sees none of the user's own settings.
-func (s *Site) Command(line string) *exec.Cmd {
-	cmd := exec.Command(s.Program, strings.Fields(line)...)
+// Command returns a command of dcann. It splits line at spaces.
+func (s *Site) Command(line string) *exec.Cmd { return s.CommandOf(s.Program, strings.Fields(line)...) }
+
+// CommandOf returns a command of any program at the site. It sees none of the user's own settings.
+func (s *Site) CommandOf(program string, args ...string) *exec.Cmd {
+	argv := slices.Concat(s.Prefix, []string{program}, args)
+	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = s.Dir
-	cmd.Env = slices.Clone(s.Env)
+	cmd.Env = append([]string{}, s.Env...) // nil would inherit the variables
 	return cmd
 }
 
 // Try runs dcann to its end, and returns its standard output. The error has all that it printed.
 func (s *Site) Try(format string, args ...any) (string, error) {
-	ctx, cancel := context.WithTimeout(s.T.Context(), 2*Timeout)
+	ctx, cancel := context.WithTimeout(s.T.Context(), s.CommandTimeout)
 	defer cancel()
 	out, err := proc.Check(ctx, s.Command(fmt.Sprintf(format, args...)))
 	return strings.TrimSpace(out), err
@@ -109,30 +185,6 @@ func (s *Site) ExpectFailure(reason, format string, args ...any) {
 	if out, err := s.Try(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
 		s.T.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(format, args...), err, out, reason)
 	}
-}
-
-// A Process is a server that the site has started.
-type Process struct {
-	*proc.Process
-	line string
-}
-
-// Start runs a server under a name.
-func (s *Site) Start(name, format string, args ...any) {
-	s.T.Helper()
-	line := fmt.Sprintf(format, args...)
-	s.Running[name] = &Process{proc.Start(s.T, s.Command(line)), line}
-}
-
-// StopServer sends a signal to a server and waits until it has ended. It returns the line that starts it again.
-func (s *Site) StopServer(name string, signal syscall.Signal) (line string) {
-	s.T.Helper()
-	p := s.Running[name]
-	delete(s.Running, name)
-	if code := p.Stop(signal); signal == syscall.SIGTERM && code != 0 {
-		s.T.Fatalf("%s ended with exit code %d, want 0", name, code)
-	}
-	return p.line
 }
 
 // Await asks until check returns nil. It gives up at once if a server ends by itself.

@@ -1,4 +1,6 @@
-package main
+//go:build e2e && linux
+
+package steady
 
 import (
 	"cmp"
@@ -6,18 +8,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/cgroup"
-	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -37,14 +36,13 @@ const (
 //
 // DCANN_BENCH_REGISTRY names a registry that scripts/bench.sh --size has grown, which the run changes. Without it, the node starts empty.
 func BenchmarkAuditorCrash(b *testing.B) {
-	defer proc.RemoveBinaries()
 	c := startAuditedCountry(b)
 
 	began := time.Now()
-	c.startAuditor()
+	c.auditor.Start()
 	c.awaitProofAfter(began)
 	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
-	b.ReportMetric(c.auditorPeakMiB(), "auditor-peak-MiB")
+	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemory())>>20), "auditor-peak-MiB")
 
 	// The load outlasts the 30 s after which a leader publishes a checkpoint without its quorum.
 	beforeCrash, duration := 20*time.Second, 90*time.Second
@@ -60,9 +58,9 @@ func BenchmarkAuditorCrash(b *testing.B) {
 	})
 
 	time.Sleep(beforeCrash)
-	c.auditor.Stop(syscall.SIGKILL)
+	c.auditor.Kill()
 	killed := time.Now()
-	c.startAuditor()
+	c.auditor.Start()
 	c.awaitProofAfter(killed)
 	b.ReportMetric(time.Since(killed).Seconds(), "kill-to-proof-s")
 
@@ -73,33 +71,25 @@ func BenchmarkAuditorCrash(b *testing.B) {
 }
 
 type auditedCountry struct {
-	*testing.B
-	program string
-	dir     string // of the auditor's files
+	*sitetest.Site
 	node    *measure.Node
+	auditor *sitetest.Process
 	client  *client.Client
 	trust   *proof.Trust
 	ids     []registry.ID // of passports with real signatures, which a grown registry lacks
-
-	auditor *proc.Process
-	address string
-	group   *cgroup.Group
 }
 
 // startAuditedCountry starts a node whose quorum is an auditor that does not run yet.
 func startAuditedCountry(b *testing.B) *auditedCountry {
-	c := &auditedCountry{B: b, program: proc.Binary(b), dir: b.TempDir(), address: testkit.Address(b)}
-	group, err := cgroup.New(auditorMiB << 20)
+	c := &auditedCountry{Site: sitetest.NewPlain(b, sitetest.Program(b))}
+	limited, err := c.Limited(auditorMiB << 20)
 	if err != nil {
 		b.Skipf("cannot limit the auditor's memory: %v", err)
 	}
-	c.group = group
-	b.Cleanup(func() { _ = group.Close() })
 
-	nodeDir := cmp.Or(os.Getenv("DCANN_BENCH_REGISTRY"), b.TempDir())
-	rogue.Must(0, os.MkdirAll(filepath.Join(nodeDir, "data"), 0o700))
-	c.node = rogue.Must(measure.StartNode(c.program, nodeDir, nodeMiB))
-	b.Cleanup(func() { _ = c.node.Close() })
+	nodeDir := cmp.Or(os.Getenv("DCANN_BENCH_REGISTRY"), c.Dir)
+	c.Must(os.MkdirAll(filepath.Join(nodeDir, "data"), 0o700))
+	c.node = measure.StartNode(c.Site, nodeDir, nodeMiB)
 
 	people := newPeople(1000)
 	rogue.Must(0, c.node.SubmitAll(people.Size, people.Create))
@@ -107,10 +97,13 @@ func startAuditedCountry(b *testing.B) *auditedCountry {
 		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).Hash())))
 	}
 
-	c.writeTrust()
-	c.node.Process.Stop(syscall.SIGTERM)
-	c.node.Flags = []string{"--witnesses", c.path("trust.txt")}
-	rogue.Must(0, c.node.Start())
+	address := c.Address()
+	c.writeTrust(address)
+	c.node.Process.Shutdown()
+	c.node.Process.Args = append(c.node.Process.Args, "--witnesses", "trust.txt")
+	c.node.Start()
+	c.auditor = limited.NewServer("auditor", "audit --trust trust.txt --data audit %s --http %s %s",
+		auditorKey, address, c.node.URL())
 	c.client = rogue.Must(client.New(c.node.URL(), client.Options{}))
 
 	if _, err := c.verify(c.ids[0]); err == nil {
@@ -123,33 +116,22 @@ func newPeople(count int) *population.Population {
 	return rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), count))
 }
 
-func (c *auditedCountry) path(name string) string { return filepath.Join(c.dir, name) }
+const auditorKey = "--key auditor.pem --name auditor.example"
 
-func (c *auditedCountry) writeTrust() {
-	rogue.Must(c.node.Command("key", "new", "--out", c.path("auditor.pem")))
-	key := rogue.Must(c.node.Command("witness", "key", "--key", c.path("auditor.pem"), "--name", "auditor.example"))
-	_, afterLog, _ := strings.Cut("\n"+rogue.Must(c.node.Command("trust", "--retry", "1m")), "\nlog ")
+// writeTrust makes the key of the auditor at an address, and a trust file that needs its cosignature.
+func (c *auditedCountry) writeTrust(address string) {
+	c.NewKeys("auditor")
+	_, afterLog, _ := strings.Cut("\n"+c.Run("trust --retry 1m --registry %s", c.node.URL()), "\nlog ")
 
-	text := fmt.Appendf(nil, "log %s\nwitness auditor %s http://%s\nquorum auditor\n",
-		strings.Fields(afterLog)[0], strings.TrimSpace(key), c.address)
-	c.trust = rogue.Must(proof.ParseTrust(text))
-	rogue.Must(0, os.WriteFile(c.path("trust.txt"), text, 0o600))
-}
-
-func (c *auditedCountry) startAuditor() {
-	c.auditor = proc.Start(c, c.group.Command(c.program, "audit", "--trust", c.path("trust.txt"), "--data", c.path("data"),
-		"--key", c.path("auditor.pem"), "--name", "auditor.example", "--http", c.address, c.node.URL()))
-}
-
-func (c *auditedCountry) auditorPeakMiB() float64 {
-	status := rogue.Must(os.ReadFile(fmt.Sprintf("/proc/%d/status", c.auditor.Pid())))
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	return rogue.Must(strconv.ParseFloat(strings.Fields(rest)[0], 64)) / 1024
+	text := fmt.Sprintf("log %s\nwitness auditor %s http://%s\nquorum auditor",
+		strings.Fields(afterLog)[0], c.Run("witness key "+auditorKey), address)
+	c.trust = rogue.Must(proof.ParseTrust([]byte(text + "\n")))
+	c.Save("trust.txt", text)
 }
 
 // verify fetches a passport from the node, checks it under the quorum, and returns the time of its proof.
 func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
-	ctx, cancel := context.WithTimeout(c.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(c.T.Context(), 10*time.Second)
 	defer cancel()
 	bundle, _, err := c.client.Bundle(ctx, id, proof.Query{}, false)
 	if err != nil {
@@ -168,10 +150,10 @@ func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
 
 // awaitProofAfter waits until the auditor has cosigned a seal that is newer than t.
 func (c *auditedCountry) awaitProofAfter(t time.Time) {
-	testkit.Within(c, 2*time.Hour, func() error {
+	testkit.Within(c.T, 2*time.Hour, func() error {
 		select {
 		case <-c.auditor.Done():
-			c.Fatal(c.auditor.Report())
+			c.T.Fatal(c.auditor.Report())
 		default:
 		}
 

@@ -1,10 +1,11 @@
-package main
+//go:build e2e && linux
+
+package steady
 
 import (
 	"cmp"
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -13,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
@@ -25,12 +26,9 @@ import (
 // 500 lookups a second during the check, and in up to five rounds after it. Each p99 is the median of rounds of 5 s.
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
-	defer proc.RemoveBinaries()
-
-	dir := b.TempDir()
-	rogue.Must(0, os.Mkdir(filepath.Join(dir, "data"), 0o700))
-	node := rogue.Must(measure.StartNode(proc.Binary(b), dir, 0))
-	defer node.Close()
+	s := sitetest.NewPlain(b, sitetest.Program(b))
+	s.Must(os.Mkdir(s.Path("data"), 0o700))
+	node := measure.StartNode(s, s.Dir, 0)
 	fillWithChangedPassports(node, size)
 
 	var result struct{ Histories wire.HistoryCheck }

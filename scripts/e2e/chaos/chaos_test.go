@@ -1,18 +1,55 @@
 //go:build e2e && linux
 
-package main
+// Package chaos runs a registry of three voting nodes and a read replica as real processes. Clients write and read at
+// all of them. Meanwhile the tests kill, freeze and cut off nodes, and fill their disks. Then they judge what
+// the clients saw:
+//
+//   - Was every passport linearizable?
+//   - Was anything lost that had been acknowledged?
+//   - Was anything refused that was right?
+//   - Did any client miss its own write?
+//
+// These are its parts. Each uses only the parts above it:
+//
+//	testkit/history  judges histories; pure
+//	load             the clients
+//	fleet            the processes, their cables and disks
+//	nemesis          the faults
+//	chaos            one run (run_test.go), and its report (report_test.go)
+//
+// The nodes run a binary that is built with the tag chaos. Its clock can be set wrong, and guards of the
+// registry can be taken out. A harness that finds nothing may itself be broken, so mutants_test.go removes a guard and
+// expects a violation.
+package chaos
 
 import (
-	"bytes"
-	"io"
+	"flag"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
+)
+
+var (
+	seed  = flag.Uint64("seed", testkit.FaultSeed(), "the same seed gives the same plan of faults")
+	rate  = flag.Float64("rate", 400, "calls of all clients a second")
+	desks = flag.Int("desks", 32, "passports that are worked on at a time, each by three clients")
+	goOn  = flag.Bool("go-on", false, "go on after the first violation")
+
+	duration  = flag.Duration("d", 90*time.Second, "how long TestChaos injects faults; up to 3m more while a kind is missing")
+	netns     = flag.Bool("netns", true, "in TestChaos, give each node a network namespace and a file system; needs root")
+	faults    = flag.String("faults", "", "the faults of TestChaos, by commas; all if empty. There are: "+kindNames())
+	minFaults = flag.Int("min-faults", 1, "faults of each kind below which TestChaos proves nothing")
+
+	sick = flag.String("sick", "", "the faults of TestUnhealthyNode, by commas: all, "+busyScene+
+		", or some of these, alone or with /leader or /follower: "+healthFaultNames())
+	hold = flag.Duration("hold", 20*time.Second, "how long each fault of -sick lasts at least")
 )
 
 func TestMain(m *testing.M) {
@@ -21,95 +58,95 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestSeededBug: the harness finds what goes wrong when a guard of the registry is taken out.
-//   - Without the confirmation of leadership, a leader that was frozen answers reads with old data when it
-//     comes back. Or it refuses operations that are right by now.
-//   - Without the Raft log's fsync, a node whose power is cut comes back without entries that it had
-//     acknowledged. It refuses to go on, or acknowledged writes are gone.
-func TestSeededBug(t *testing.T) {
-	testkit.NeedRoot(t)
-	// Either of two checks can see an old answer.
-	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
-
-	tests := map[string]struct {
-		faults string
-		found  []history.Fault // at least one of these
-	}{
-		"confirm": {"-faults freeze-leader", append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
-		"fsync": {"-faults power-cut -netns",
-			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
+// TestChaos injects faults at random. The short form ends on time, even if a kind of fault has not struck.
+func TestChaos(t *testing.T) {
+	kinds, err := parseKinds(*faults)
+	if err != nil {
+		t.Fatal(err)
 	}
 
-	for guard, tc := range tests {
-		t.Run(guard, func(t *testing.T) {
-			t.Parallel()
-			var stdout, stderr bytes.Buffer
-			args := append([]string{"-d", "4m", "-guards-off", guard, "-expect-violation", "-keep", t.TempDir()}, strings.Fields(tc.faults)...)
-			if code := run(t.Context(), args, &stdout, &stderr); code != 0 {
-				t.Fatalf("got exit code %d, want 0\n%s\n%s", code, &stdout, &stderr)
-			}
-			named := func(what history.Fault) bool { return strings.Contains(stdout.String(), "VIOLATION: "+string(what)) }
-			if !slices.ContainsFunc(tc.found, named) {
-				t.Errorf("got other violations, want one of %q:\n%s", tc.found, &stdout)
-			}
-		})
+	o := options{duration: *duration, netns: *netns, rate: *rate, kinds: kinds, minFaults: *minFaults}
+	if testing.Short() {
+		o.duration = 30 * time.Second
+		o.minFaults = 0
+	}
+	play(t, o).judge()
+}
+
+// TestUnhealthyNode gives a node one lasting fault after the other. Without -sick, it gives the leader three brief ones.
+func TestUnhealthyNode(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	list := *sick
+	o := options{netns: true, rate: *rate, hold: *hold, kinds: []nemesis.Kind{}}
+	if list == "" {
+		list = "low-disk/leader,wrong-key/leader,frozen/leader"
+		o.rate = 100
+		o.hold = 3 * time.Second
+		// With one voter unhealthy, a leader steps down whenever a busy machine delays the third.
+		o.env = []string{"DCANN_ELECTION_TIMEOUT=1s"}
+	}
+
+	var err error
+	if o.scenes, err = parseScenes(list); err != nil {
+		t.Fatal(err)
+	}
+	play(t, o).judge()
+}
+
+// parseKinds reads the value of -faults.
+func parseKinds(list string) (kinds []nemesis.Kind, _ error) {
+	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		i := slices.IndexFunc(nemesis.Kinds(), func(k nemesis.Kind) bool { return kindName(k) == name })
+		if i < 0 {
+			return nil, fmt.Errorf("-faults %q: expected some of %s", name, kindNames())
+		}
+		kinds = append(kinds, nemesis.Kinds()[i])
+	}
+	return kinds, nil
+}
+
+func kindName(k nemesis.Kind) string { return strings.ReplaceAll(string(k), " ", "-") }
+
+func kindNames() string {
+	var names []string
+	for _, k := range nemesis.Kinds() {
+		names = append(names, kindName(k))
+	}
+	return strings.Join(names, ", ")
+}
+
+// A mistyped fault must not give a run that passes without it.
+func TestUnknownFaultIsRefused(t *testing.T) {
+	if _, err := parseKinds("lightning"); err == nil || !strings.Contains(err.Error(), "expected some of kill-leader") {
+		t.Errorf("-faults lightning: got %v, want a list of the faults", err)
+	}
+	if _, err := parseScenes("flu"); err == nil || !strings.Contains(err.Error(), "expected all, busy, or some of low-disk") {
+		t.Errorf("-sick flu: got %v, want a list of the faults", err)
 	}
 }
 
-// TestRunFailsOnViolationOrTooLittleWork: a run fails if it finds a violation, and also if it did too little to prove anything.
+// A run fails if it finds a violation, and also if it did too little to prove anything.
 func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
-	t.Parallel()
-
-	// By default, a run of one minute needs 300 acknowledged operations and one fault of each chosen kind. At most 1% of its
-	// passports (subjects) may be left undecided.
+	// A run of one minute needs 300 acknowledged operations. At most 1% of its passports (subjects) may be left undecided.
 	tests := []struct {
-		args                                          string
 		violations, acknowledged, subjects, undecided int
-		transfers                                     int
+		transfers, minFaults                          int
 		want                                          string // part of the error; empty for success
 	}{
-		{acknowledged: 300, subjects: 100, transfers: 1, want: ""},
-		{acknowledged: 299, subjects: 100, transfers: 1, want: "too little to tell: 299 operations"},
-		{acknowledged: 300, subjects: 100, want: `too little to tell: 0 faults of kind "transfer"`},
-		{args: "-min-faults 300", acknowledged: 300, subjects: 100, transfers: 299, want: "too little to tell: 299 faults"},
-		{acknowledged: 300, subjects: 100, undecided: 2, transfers: 1, want: "2 of 100 passports are not checked"},
-		{violations: 1, acknowledged: 300, subjects: 100, transfers: 1, want: "1 violations"},
-		{args: "-expect-violation", violations: 1, want: ""},
-		{args: "-expect-violation", acknowledged: 300, subjects: 100, transfers: 1, want: "no violation was found"},
+		{acknowledged: 300, subjects: 100, transfers: 1, minFaults: 1, want: ""},
+		{acknowledged: 299, subjects: 100, want: "too little to tell: 299 operations"},
+		{acknowledged: 300, subjects: 100, minFaults: 1, want: `too little to tell: 0 faults of kind "transfer"`},
+		{acknowledged: 300, subjects: 100, transfers: 299, minFaults: 300, want: "too little to tell: 299 faults"},
+		{acknowledged: 300, subjects: 100, undecided: 2, want: "2 of 100 passports are not checked"},
+		{violations: 1, acknowledged: 300, subjects: 100, want: "1 violations"},
 	}
 
 	for _, tc := range tests {
-		o, err := parse(append(strings.Fields(tc.args), "-d", "1m", "-faults", "transfer"), io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.stdout = io.Discard
-		err = (&trial{options: o}).verdict(tc.violations, tc.acknowledged, tc.subjects, tc.undecided, map[nemesis.Kind]int{nemesis.Transfer: tc.transfers})
+		run := &trial{options: options{duration: time.Minute, kinds: []nemesis.Kind{nemesis.Transfer}, minFaults: tc.minFaults}}
+		done := map[nemesis.Kind]int{nemesis.Transfer: tc.transfers}
+		err := run.verdict(tc.violations, tc.acknowledged, tc.subjects, tc.undecided, done)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("verdict for %+v: got %v, want the error %q", tc, err, tc.want)
-		}
-	}
-}
-
-func TestUsage(t *testing.T) {
-	t.Parallel()
-	tests := []struct {
-		args string
-		code int
-		want string
-	}{
-		{"-h", 0, "one-way-loss"},
-		{"-d 0s", 2, "see -h"},
-		{"-faults lightning", 2, `"lightning": expected some of kill-leader`},
-		{"-netns -sick flu", 2, `"flu": expected all, busy, or some of low-disk`},
-		{"-sick frozen/leader", 2, "expected -netns"},
-		{"-no-such-flag", 2, "flag provided but not defined"},
-	}
-
-	for _, tc := range tests {
-		var stdout, stderr bytes.Buffer
-		if code := run(t.Context(), strings.Fields(tc.args), &stdout, &stderr); code != tc.code || !strings.Contains(stderr.String(), tc.want) {
-			t.Errorf("%s: got exit code %d and %q, want %d and %q", tc.args, code, &stderr, tc.code, tc.want)
 		}
 	}
 }

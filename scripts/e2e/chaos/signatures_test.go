@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package main
+package chaos
 
 import (
 	"errors"
@@ -20,6 +20,7 @@ import (
 
 // Three leaders in turn log a change of one passport with a bad signature. Five voters keep a majority when the two forgers stop.
 func TestLeaderCannotLogBadSignature(t *testing.T) {
+	sitetest.SkipIfShort(t)
 	s := sitetest.New(t)
 	s.Program = proc.Binary(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))

@@ -3,260 +3,199 @@
 package countries
 
 import (
-	"errors"
-	"testing"
+	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	gates "github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests check the harness itself. An excuse is an injected fault or a planned change that makes certain failures acceptable
-// for a while. Any other failure must fail the run.
+// This file judges availability. Only these causes excuse a refusal. An outage of a country, a witness or an auditor
+// is none, and neither is a new key, a new policy, or the restore of what has not changed.
+type cause int
 
-const passport = "did:dcann:xa:one"
+const (
+	moving          cause = iota // a passport
+	lostChange                   // a passport, in a restore
+	lied                         // a country
+	suspended                    // a country; also one that has left, for ever
+	providerChanged              // a country; only for strands, and only in an outage
+	resolverDown
+	gateDown
+)
 
-var now = time.Unix(1_800_000_000, 0)
+// excuse is a cause for some time. It names a passport or a country, or neither if it holds for all.
+type excuse struct {
+	cause       cause
+	passport    registry.ID
+	country     registry.Country
+	from, until time.Time // until is zero while it lasts
 
-func ago(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.Second) }
-
-// situationWith returns the situation of a passport that moved from xa to xb an hour ago, with these excuses in force.
-func situationWith(e ...excuse) situation {
-	op := func(in, to registry.Country) signed {
-		o := new(registry.Operation)
-		o.ID = passport
-		o.To = to
-		return signed{Operation: o, in: in, acknowledged: ago(3600)}
-	}
-	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
+	lifted bool // the board is ending the suspension, so a resolver may refuse or answer
 }
 
-// The passport lives in xb. In each case the resolver refuses it with an error of this kind, some seconds after its last
-// proof. want says whether that is acceptable. An outage alone never is, because the last answer can stand in.
-func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
-	t.Parallel()
-	tests := []struct {
-		name   string
-		state  situation
-		kind   registry.Kind
-		proved int // seconds ago
-		want   bool
-	}{
-		{name: "an outage", state: situationWith(), kind: registry.Unavailable, proved: 40, want: false},
-		{name: "an outage, taken for a lie", state: situationWith(), kind: registry.Unverifiable, proved: 40, want: false},
-		{name: "an old proof", state: situationWith(), kind: registry.Stale, proved: 400, want: false},
-		{name: "a move long ago", state: situationWith(), kind: registry.InTransit, proved: 1, want: false},
-		{name: "its move", state: situationWith(excuse{cause: moving, passport: passport}), kind: registry.InTransit, proved: 1, want: true},
-		{name: "an outage in its move", state: situationWith(excuse{cause: moving, passport: passport}), kind: registry.Unavailable, proved: 1, want: true},
-		{
-			name:   "its move, taken for a lie",
-			state:  situationWith(excuse{cause: moving, passport: passport}),
-			kind:   registry.Unverifiable,
-			proved: 1,
-			want:   false,
-		},
-		{
-			name:   "another's move",
-			state:  situationWith(excuse{cause: moving, passport: "did:dcann:xa:two"}),
-			kind:   registry.InTransit,
-			proved: 1,
-			want:   false,
-		},
-		{name: "a lie", state: situationWith(excuse{cause: lied, country: "xb"}), kind: registry.Unverifiable, proved: 1, want: true},
-		{name: "a lie, taken for an absence", state: situationWith(excuse{cause: lied, country: "xb"}), kind: registry.NotFound, proved: 1, want: false},
-		{name: "a lie of its old country", state: situationWith(excuse{cause: lied, country: "xa"}), kind: registry.Unverifiable, proved: 1, want: false},
-		{
-			name:   "an outage after a lie",
-			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(100)}),
-			kind:   registry.Unavailable,
-			proved: 110,
-			want:   true,
-		},
-		{
-			name:   "a lie before its last proof",
-			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(20)}),
-			kind:   registry.Unavailable,
-			proved: 10,
-			want:   false,
-		},
-		{
-			name:   "a lie that is never forgiven",
-			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(100)}),
-			kind:   registry.Unverifiable,
-			proved: 110,
-			want:   false,
-		},
-		{name: "its lost change", state: situationWith(excuse{cause: lostChange, passport: passport}), kind: registry.Unverifiable, proved: 1, want: true},
-		{
-			name:   "another's lost change",
-			state:  situationWith(excuse{cause: lostChange, passport: "did:dcann:xb:two"}),
-			kind:   registry.Unverifiable,
-			proved: 1,
-			want:   false,
-		},
-		{name: "its country is suspended", state: situationWith(excuse{cause: suspended, country: "xb"}), kind: registry.Suspended, proved: 1, want: true},
-		{name: "its old country has left", state: situationWith(excuse{cause: suspended, country: "xa"}), kind: registry.Suspended, proved: 1, want: false},
-		{
-			name:   "its provider's new key",
-			state:  situationWith(excuse{cause: providerChanged, country: "xb"}),
-			kind:   registry.Unavailable,
-			proved: 1,
-			want:   false,
-		},
-		{name: "a restart of the resolver", state: situationWith(excuse{cause: resolverDown}), kind: registry.Unavailable, proved: 1, want: false},
-	}
+// excuses is safe for concurrent use.
+type excuses struct {
+	mu   sync.Mutex
+	list []excuse
+}
 
-	for _, c := range tests {
-		if got := c.state.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
-			t.Errorf("%s: %s is excused: %t, want %t", c.name, c.kind, got, c.want)
+func (x *excuses) begin(e excuse) (end func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	i := len(x.list)
+	e.from = time.Now()
+	x.list = append(x.list, e)
+	return func() {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.list[i].until = time.Now()
+	}
+}
+
+func (x *excuses) all() []excuse {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.Clone(x.list)
+}
+
+const (
+	// noticed is how long a server may take to learn of the start or the end of a cause, on a slow machine.
+	noticed = 20 * time.Second
+	// repeated is how long the resolver may repeat a failure: a quarter of the time that it has lasted.
+	repeated = time.Minute
+	// outage is the longest time for which the events keep a country from giving proofs.
+	outage = 90 * time.Second
+)
+
+// situation is what had happened when the answer to a question about one passport came.
+type situation struct {
+	excuses []excuse
+	history []signed
+	asked   time.Time
+}
+
+// has reports whether one of the causes has held after since: for the passport, for one of the countries, or for all.
+func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
+	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
+		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
+		if !slices.Contains(causes, e.cause) || !held {
+			return false
+		}
+		forPassport := e.passport == "" || e.passport == s.history[0].ID
+		forCountry := e.country == "" || slices.Contains(countries, e.country)
+		return forPassport && forCountry
+	})
+}
+
+// hit is has for the countries in which the passport has lived after since.
+func (s situation) hit(since time.Time, causes ...cause) bool {
+	var homes []registry.Country
+	for _, op := range slices.Backward(s.history) {
+		homes = append(homes, op.To)
+		before := !op.acknowledged.IsZero() && op.acknowledged.Before(since)
+		if !before || op.To == "" || s.has(since, nil, moving) {
+			homes = append(homes, op.in)
+		}
+		if before {
+			break
 		}
 	}
+	return s.has(since, homes, causes...)
 }
 
-// The passport lives in xb, and its strand's provider in xc. The strand was last proved 10 seconds ago, so an excuse that
-// ended 20 seconds ago no longer counts.
-func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
-	t.Parallel()
-	tests := []struct {
-		state situation
-		why   registry.Withheld
-		want  bool
-	}{
-		{situationWith(), registry.CountryUnreachable, false},
-		{situationWith(excuse{cause: lied, country: "xc"}), registry.CountryUnverifiable, true},
-		{situationWith(excuse{cause: lied, country: "xb"}), registry.CountryUnverifiable, false},
-		{situationWith(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnreachable, true},
-		{situationWith(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnverifiable, false},
-		{situationWith(excuse{cause: providerChanged, country: "xc", until: ago(20)}), registry.CountryUnreachable, false},
-		{situationWith(excuse{cause: suspended, country: "xa"}), registry.CountrySuspended, false},
-	}
+// lately returns the time from which a failure can still be repeated, unless a proof has come since.
+func (s situation) lately(proved time.Time) time.Time {
+	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
+}
 
-	for _, c := range tests {
-		strand := wire.Strand{Provider: registry.NewID("xc", registry.OpIDOf([32]byte{})), Withheld: c.why}
-		withheld := answer{stale: true, record: wire.Record{Seq: 1, Strands: []wire.Strand{strand}, Proof: &wire.Proof{Origin: "h/xb"}}}
-		whole := answer{record: wire.Record{Proof: &wire.Proof{AsOf: wire.Time(ago(10).UnixMilli())}}}
-		if got := c.state.excusesWithholding(withheld, whole); got != c.want {
-			t.Errorf("%+v: %s is excused: %t, want %t", c.state.excuses, c.why, got, c.want)
+func (s situation) excusesSilence() bool { return s.has(s.asked, nil, resolverDown) }
+
+// excusesRefusal judges the resolver's refusal of a passport. proved is the time of its last proof of it.
+func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
+	switch e.Kind {
+	case registry.InTransit:
+		return s.hit(s.lately(proved), moving) && slices.ContainsFunc(s.history, func(op signed) bool { return op.To == e.Country })
+	case registry.Unverifiable:
+		return s.hit(s.lately(proved), lied, lostChange)
+	case registry.Suspended:
+		return s.hit(s.lately(proved), suspended)
+	case registry.Unavailable, registry.Stale: // each of these leaves no answer that could stand in
+		return s.hit(proved, moving, lied, lostChange, suspended)
+	}
+	return false
+}
+
+// excusesFollower has the one further excuse of a resolver that follows. last is its last answer. Once the log has shown a change,
+// that answer no longer stands in during an outage.
+func (s situation) excusesFollower(e *registry.Error, last answer) bool {
+	inOutage := e.Kind == registry.Unavailable || e.Kind == registry.Stale
+	changed := last.record.Seq < s.history[len(s.history)-1].Seq
+	return inOutage && changed
+}
+
+// excusesWithholding judges an answer whose strand has no endpoint. whole is the last answer with it.
+func (s situation) excusesWithholding(got, whole answer) bool {
+	strand := got.record.Strands[0]
+	proved := whole.asOf()
+	provider := []registry.Country{strand.Provider.Country()}
+	switch strand.Withheld {
+	case registry.CountryUnverifiable:
+		return s.has(s.lately(proved), provider, lied)
+	case registry.CountryUnreachable:
+		// An outage can begin between the proof of a changed passport and that of its provider. An arrival is a
+		// change without a new operation: the source shows the transfer until it closes the passport.
+		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
+		halfProved := got.stale && changed && got.country() == provider[0]
+		return halfProved || s.has(proved, provider, lied, providerChanged)
+	}
+	return false
+}
+
+// judgeCountry refuses an answer from a country that is suspended or has left.
+func (s situation) judgeCountry(c registry.Country) error {
+	for _, e := range s.excuses {
+		stillSuspended := e.cause == suspended && e.country == c && e.until.IsZero() && !e.lifted
+		if stillSuspended && s.asked.Sub(e.from) > repeated {
+			return fmt.Errorf("country %s is suspended, or has left", c)
 		}
 	}
+	return nil
 }
 
-// An outage can begin after a changed passport is proved, and before its provider (in xb) is. Only then may the strand be
-// withheld without an excuse. whole is the last complete answer, and got the one that is judged.
-func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
-	t.Parallel()
-	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
-	from := func(origin string, seq uint64, stale bool) answer {
-		return answer{stale: stale, record: wire.Record{Seq: seq, Strands: strands, Proof: &wire.Proof{Origin: origin}}}
+// excusesGate reports whether the gate may fail whatever it is asked. Nothing else excuses a refused revocation.
+func (s situation) excusesGate(err error) bool {
+	switch grant.ReasonOf(err) {
+	case gates.Unreachable, gates.Unavailable:
+		return s.has(s.asked, nil, gateDown)
 	}
-
-	tests := map[string]struct {
-		whole, got answer
-		want       bool
-	}{
-		"no change":                    {from("h/xb", 1, false), from("h/xb", 1, true), false},
-		"an update":                    {from("h/xb", 1, false), from("h/xb", 2, true), true},
-		"an arrival":                   {from("h/xa", 1, false), from("h/xb", 1, true), true},
-		"an arrival without an outage": {from("h/xa", 1, false), from("h/xb", 1, false), false},
-		"an arrival elsewhere":         {from("h/xa", 1, false), from("h/xc", 1, true), false},
-	}
-
-	for name, c := range tests {
-		if got := situationWith().excusesWithholding(c.got, c.whole); got != c.want {
-			t.Errorf("%s: excused: %t, want %t", name, got, c.want)
-		}
-	}
+	return false
 }
 
-// A gate refuses a read for a passport in xb. An excuse that has ended still counts for about 20 seconds, or about 90 if the
-// reason is CountryUnreachable. That grace does not apply to a gate that was down.
-func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
-	t.Parallel()
-	tests := []struct {
-		state  situation
-		reason grant.Reason
-		want   bool
-	}{
-		{situationWith(), grant.CountryUnreachable, false},
-		{situationWith(), grant.Unverifiable, false},
-		{situationWith(), grant.Revoked, false},
-		{situationWith(), gates.Unreachable, false},
-		{situationWith(excuse{cause: gateDown}), gates.Unreachable, true},
-		{situationWith(excuse{cause: gateDown}), grant.ProviderInactive, false},
-		{situationWith(excuse{cause: gateDown, until: ago(10)}), gates.Unreachable, false},
-		{situationWith(excuse{cause: moving, passport: passport}), grant.PassportMoving, true},
-		{situationWith(excuse{cause: moving, passport: passport}), grant.KeyGone, false},
-		{situationWith(excuse{cause: moving, passport: passport, until: ago(40)}), grant.PassportMoving, false},
-		{situationWith(excuse{cause: lied, country: "xb"}), grant.Unverifiable, true},
-		{situationWith(excuse{cause: lied, country: "xc"}), grant.Unverifiable, false},
-		{situationWith(excuse{cause: lied, country: "xb", until: ago(40)}), grant.CountryUnreachable, true},
-		{situationWith(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
+// excusesRead judges a refused read under a grant that stands, by the tables of apps/DESIGN.md. Nothing shows when the gate
+// has proved the passport last, so the excuses end after fixed times.
+func (s situation) excusesRead(err error) bool {
+	switch since := s.asked.Add(-noticed); grant.ReasonOf(err) {
+	case grant.PassportMoving:
+		return s.hit(since, moving)
+	case grant.Unverifiable:
+		return s.hit(since, lied, lostChange)
+	case grant.CountryUnreachable:
+		return s.hit(s.asked.Add(-outage), moving, lied, lostChange)
 	}
-
-	for _, c := range tests {
-		if got := c.state.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
-			t.Errorf("%+v: %s is excused: %t, want %t", c.state.excuses, c.reason, got, c.want)
-		}
-	}
-
-	if situationWith(excuse{cause: lied, country: "xb"}).excusesGate(grant.Errorf(grant.Unverifiable, "refused")) {
-		t.Error("a lie excuses a refused revocation")
-	}
+	return s.excusesGate(err)
 }
 
-// judgeRead takes the content that was read, the content that was stored, and whether the grant was already revoked.
-func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
-	t.Parallel()
-	left := situationWith(excuse{cause: suspended, country: "xb", from: ago(100)})
-	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
-		t.Errorf("a correct read and an active country: got %v, want no error", err)
+// judgeRead judges a read that the gate has allowed. revoked says that it had answered the revocation before.
+func judgeRead(got, stored string, revoked bool) error {
+	switch {
+	case revoked:
+		return fmt.Errorf("it has read %q after the revocation", got)
+	case got != stored:
+		return fmt.Errorf("it has read %q, and the holder has stored %q", got, stored)
 	}
-
-	tests := map[string]error{
-		"a read after the revocation":     judgeRead("a", "a", true),
-		"another's file":                  judgeRead("b", "a", false),
-		"an answer of a departed country": left.judgeCountry("xb"),
-	}
-
-	for name, err := range tests {
-		if err == nil {
-			t.Errorf("%s: got no error, want one", name)
-		}
-	}
-}
-
-func TestExcuseExpiresAfterFaultEnds(t *testing.T) {
-	t.Parallel()
-	var x excuses
-	end := x.begin(excuse{cause: resolverDown})
-	later := func() situation { return situation{excuses: x.all(), asked: time.Now().Add(time.Minute)} }
-	during := later()
-	end()
-	if !during.excusesSilence() || later().excusesSilence() {
-		t.Errorf("excused while it lasts: %t; a minute later: %t, want true and false", during.excusesSilence(), later().excusesSilence())
-	}
-}
-
-func TestFollowerIsExcusedOnlyForChangedPassportInOutage(t *testing.T) {
-	t.Parallel()
-	state := situationWith()
-	state.history[1].Seq = 1
-
-	tests := map[string]struct {
-		kind  registry.Kind
-		shown uint64 // the seq of the last answer
-		want  bool
-	}{
-		"an outage after a change":   {registry.Unavailable, 0, true},
-		"an outage without a change": {registry.Unavailable, 1, false},
-		"a change, taken for a lie":  {registry.Unverifiable, 0, false},
-	}
-	for name, tc := range tests {
-		last := answer{record: wire.Record{Seq: tc.shown}}
-		if got := state.excusesFollower(&registry.Error{Kind: tc.kind}, last); got != tc.want {
-			t.Errorf("%s: got %t, want %t", name, got, tc.want)
-		}
-	}
+	return nil
 }

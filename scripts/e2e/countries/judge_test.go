@@ -3,62 +3,75 @@
 package countries
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
-	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The passport lives in xa. Its history has its creation, and a second operation that was acknowledged just now. The correct
-// answer shows the creation alone, with a proof that is no newer than the second operation.
-func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
-	t.Parallel()
-	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})
-	now := time.Now()
-	head := p.signed[0]
-	history := append(p.history(), signed{acknowledged: now})
-	var seen uint64      // the highest sequence number shown so far
-	var cutOff time.Time // since when the country is unreachable
-
-	// Each case spoils a correct answer in one way. Its key is a part of the error that the harness must report.
-	tests := map[string]func(*answer){
-		// The unaltered answer passes.
-		"<nil>":        func(*answer) {},
-		"nobody":       func(a *answer) { a.record.Record = nil },
-		"did not live": func(a *answer) { a.record.Proof.Origin = "h/xb" },
-		"shown before": func(*answer) { seen = 1 },
-		// A proof from a second later would have to show the second operation.
-		"lacks":      func(a *answer) { a.record.Proof.AsOf += 1000 },
-		"its strand": func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
-		"disagree":   func(a *answer) { a.stale = true },
-		// An answer from a country that has been unreachable for a minute must be marked as stale.
-		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
-	}
-
-	for want, alter := range tests {
-		seen = 0
-		cutOff = time.Time{}
-		a := answer{
-			asked: now,
-			record: wire.Record{
-				ID:      p.id,
-				Head:    head.Name,
-				Record:  head.RecordJSON(),
-				Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}},
-				Proof: &wire.Proof{
-					Origin: "h/xa",
-					AsOf:   wire.Time(now.UnixMilli()),
-				},
-			},
-		}
-
-		alter(&a)
-		if err := a.judge(history, p.endpoint(), seen, cutOff); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("judge: got %v, want %q", err, want)
-		}
-	}
+// answer is what the resolver has said of a passport.
+type answer struct {
+	asked  time.Time
+	stale  bool // by the header
+	record wire.Record
 }
+
+func (a answer) proof() *wire.Proof { return cmp.Or(a.record.Proof, new(wire.Proof)) }
+
+func (a answer) asOf() time.Time { return a.proof().AsOf.Millis().Time() }
+
+func (a answer) country() registry.Country {
+	country, _ := proof.SplitOrigin(a.proof().Origin)
+	return country
+}
+
+// judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
+// cutOff is the time since which the resolver could not reach the country, or zero.
+func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
+	r := a.record
+	asOf := a.asOf()
+	if r.Seq >= uint64(len(history)) {
+		return errors.New("nobody has signed this")
+	}
+
+	head := history[r.Seq]
+	tooOld := a.asked.Sub(asOf) > proof.MaxAge
+	longCutOff := !cutOff.IsZero() && a.asked.Sub(cutOff) > refresh+lastFetch
+	switch {
+	case r.ID != head.ID || r.Head != head.Name || !bytes.Equal(r.Record, head.RecordJSON()):
+		return errors.New("nobody has signed this")
+	case a.country() != head.in && a.country() != head.To:
+		return errors.New("it is proved by a country in which the passport did not live")
+	case r.Seq < seen:
+		return fmt.Errorf("operation %d was shown before", seen)
+	case slices.ContainsFunc(history[r.Seq+1:],
+		func(s signed) bool { return !s.acknowledged.IsZero() && s.acknowledged.Add(clockSlack).Before(asOf) }):
+		return errors.New("it lacks an operation that was acknowledged before its time")
+	case len(r.Strands) != 1 || !showsOrWithholds(r.Strands[0], endpoint):
+		return errors.New("its strand is not as the provider has accepted it")
+	case a.stale != r.Proof.Stale:
+		return errors.New("header and body disagree about stale")
+	case !a.stale && (tooOld || longCutOff):
+		return errors.New("it is stale, and not marked")
+	}
+	return nil
+}
+
+// showsOrWithholds reports whether a strand has exactly this endpoint, or has none because of a country.
+func showsOrWithholds(s wire.Strand, endpoint string) bool {
+	withheld := s.Endpoint == nil && strings.HasPrefix(string(s.Withheld), "country-")
+	return withheld || slices.Equal(s.Endpoint, []string{endpoint})
+}
+
+const (
+	refresh    = time.Second            // of the resolver's cache
+	lastFetch  = 3 * time.Second        // for a fetch that had its answer when the cable was cut
+	clockSlack = 100 * time.Millisecond // registry time may be a little ahead
+)

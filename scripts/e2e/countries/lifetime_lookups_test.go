@@ -90,7 +90,7 @@ func (w *watcher) lookUp() error {
 		return nil // the provider's acceptance is not published yet
 	}
 	if err := got.judge(w.person.history(), w.person.endpoint(), w.last.record.Seq, time.Time{}); err != nil {
-		return fmt.Errorf("WRONG RESULT of %s: %w: %s", w.resolver.name, err, body)
+		return fmt.Errorf("WRONG RESULT of %s: %w: %s", w.resolver.Name, err, body)
 	}
 	if got.stale || got.record.Strands[0].Endpoint == nil {
 		w.failure = fmt.Errorf("the result is stale or lacks the endpoint: %s", body)
@@ -121,7 +121,7 @@ func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {
 		mayLackCountry := w.resolver == l.resolver && w.person != l.people[0]
-		l.until(fmt.Sprintf("lookups of %s at %s", w.person.id, w.resolver.name), func() error {
+		l.until(fmt.Sprintf("lookups of %s at %s", w.person.id, w.resolver.Name), func() error {
 			newest := uint64(len(w.person.history()) - 1)
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -176,7 +176,7 @@ func (l *lookups) causes() (lines string) {
 	for _, w := range l.watchers {
 		w.mu.Lock()
 		if w.cause != nil {
-			lines += fmt.Sprintf("\n%s at %s, %.1f s: %.400v", w.person.home.code, w.resolver.name, w.outage.Seconds(), w.cause)
+			lines += fmt.Sprintf("\n%s at %s, %.1f s: %.400v", w.person.home.code, w.resolver.Name, w.outage.Seconds(), w.cause)
 		}
 		w.mu.Unlock()
 	}

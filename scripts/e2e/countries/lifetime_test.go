@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -26,10 +26,9 @@ import (
 
 // TestFederationLifetime takes one federation through the manual's procedures, one after another, while companies look passports up.
 // It fails for a wrong result, and for an outage that does not end. With -v, it prints the seconds without lookups for each step.
-//
-// DCANN=FILE tries another binary.
 func TestFederationLifetime(t *testing.T) {
-	err := withNetwork(t.Context(), false, os.Getenv("DCANN"), func(n *network) {
+	sitetest.SkipIfShort(t)
+	withNetwork(t, false, func(n *network) {
 		f := foundFederation(t, n)
 		defer f.lookups.stop()
 
@@ -46,9 +45,6 @@ func TestFederationLifetime(t *testing.T) {
 		f.step("add the successor's spare key", f.addSpareKey)
 		f.step("restore the successor", f.restoreAfterTakeover)
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // lifetime is a federation whose first country has an eventful history.
@@ -116,7 +112,7 @@ func (f *lifetime) awaitZone(servers ...*process) {
 func (f *lifetime) decideWithoutKeyWarning(format string, args ...any) {
 	flags := fmt.Sprintf(format, args...)
 	draft := fmt.Sprintf("draft-%d.json", f.decisions)
-	if changes := f.dcann("zone propose --dir zone --reason draft --decision 0 --out %s %s", draft, flags); hasKeyWarning(changes) {
+	if changes := f.Run("zone propose --dir zone --reason draft --decision 0 --out %s %s", draft, flags); hasKeyWarning(changes) {
 		f.Must(errors.New(changes))
 	}
 
@@ -134,11 +130,11 @@ func (f *lifetime) admit(quorum string) {
 	c := f.addCountry(1)
 	witness := f.cosigner("witness", string(c.code))
 	for _, p := range f.processes[started:] {
-		f.start(p)
+		p.Start()
 		f.await(p.url()+wire.PathLive, "")
 	}
 
-	entry := f.dcann("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s", c.code, witness)
+	entry := f.Run("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s", c.code, witness)
 	f.Must(os.WriteFile(f.Path("entry.json"), []byte(entry), 0o600))
 	f.decideWithoutKeyWarning("--country entry.json %s", quorum)
 
@@ -164,7 +160,7 @@ func (f *lifetime) await(url, text string) {
 func (f *lifetime) entry(flags string) string {
 	f.entries++
 	file := fmt.Sprintf("entry-%d.json", f.entries)
-	text := f.dcann("zone entry --retry 3m --cluster %s %s", f.cluster, flags)
+	text := f.Run("zone entry --retry 3m --cluster %s %s", f.cluster, flags)
 	f.Must(os.WriteFile(f.Path(file), []byte(text), 0o600))
 	return file
 }
@@ -173,7 +169,7 @@ func (f *lifetime) publish(entry string) { f.decideWithoutKeyWarning("--country 
 
 // expectRefused checks that the board cannot propose an entry, for this reason.
 func (f *lifetime) expectRefused(entry, reason string) {
-	said, err := f.try("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
+	said, err := f.Try("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
 	if err == nil || !strings.Contains(said+err.Error(), reason) {
 		f.Must(fmt.Errorf("zone propose: got %s, %v, want a refusal with %q", said, err, reason))
 	}
@@ -196,7 +192,7 @@ func (f *lifetime) currentLogs() (keys []string) {
 
 // publishOverlappingEntries makes two entries before the board has met. Neither may undo the other, or remove the witness.
 func (f *lifetime) publishOverlappingEntries() {
-	f.dcann("key new --out xa/stolen.pem")
+	f.Run("key new --out xa/stolen.pem")
 	contact := f.entry("--contact desk")
 	key := f.entry("--add-accreditation-key xa/stolen.pem")
 	f.publish(key)
@@ -221,16 +217,16 @@ func (f *lifetime) config(i int) string {
 
 // submitPolicy signs the first country's next policy with these flags, and submits it.
 func (f *lifetime) submitPolicy(format string, args ...any) {
-	f.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out policy.jwt %s",
+	f.Run("policy next --retry 3m --registry %s --key %s/accreditation.pem --out policy.jwt %s",
 		f.first.nodes[0].url(), f.cluster, fmt.Sprintf(format, args...))
-	f.dcann("policy submit --yes --retry 3m %s policy.jwt", f.config(0))
+	f.Run("policy submit --yes --retry 3m %s policy.jwt", f.config(0))
 	f.Must(os.Remove(f.Path("policy.jwt")))
 }
 
 // addSpareKey follows "Changing the policy".
 func (f *lifetime) addSpareKey() {
 	spare := f.cluster + "/accreditation-2.pem"
-	f.dcann("key new --out %s", spare)
+	f.Run("key new --out %s", spare)
 
 	f.publish(f.entry("--add-accreditation-key " + spare))
 	f.submitPolicy("--accreditation %s/accreditation.pem,%s", f.cluster, spare)
@@ -242,7 +238,7 @@ func (f *lifetime) publicKey(file string) jws.Multikey {
 
 // rotateCheckpointKey follows "Changing the checkpoint key".
 func (f *lifetime) rotateCheckpointKey() {
-	f.dcann("key new --out next-key.pem")
+	f.Run("key new --out next-key.pem")
 	f.publish(f.entry("--add-checkpoint-key next-key.pem"))
 	keys := f.currentLogs()
 	f.submitPolicy("--checkpoint %s", strings.Join(keys, ","))
@@ -253,10 +249,10 @@ func (f *lifetime) rotateCheckpointKey() {
 	key := rogue.Must(os.ReadFile(f.Path("next-key.pem")))
 	for i, p := range f.first.nodes {
 		f.Must(os.WriteFile(f.Path(fmt.Sprintf("xa/n%d/%s", i, node.CheckpointKeyFile)), key, 0o600))
-		f.dcann("cluster check %s --without n%d --retry 3m", f.config(i), i)
-		f.stop(p)
-		f.start(p)
-		f.dcann("health --retry 3m %s", p.url())
+		f.Run("cluster check %s --without n%d --retry 3m", f.config(i), i)
+		p.Shutdown()
+		p.Start()
+		f.Run("health --retry 3m %s", p.url())
 	}
 
 	f.submitPolicy("--checkpoint %s", keys[1])
@@ -266,29 +262,21 @@ func (f *lifetime) rotateCheckpointKey() {
 	}
 }
 
-// stop ends a server as systemctl does.
-func (f *lifetime) stop(p *process) {
-	if p.running.Stop(syscall.SIGTERM) != 0 {
-		f.Must(errors.New(p.running.Report()))
-	}
-	p.kill()
-}
-
 // rebuildVoter follows "Rebuilding a server". The empty node replays entries that allow only the old checkpoint key.
 func (f *lifetime) rebuildVoter() {
 	lost := f.first.nodes[2]
-	lost.kill()
+	lost.Kill()
 	f.Must(os.RemoveAll(f.Path("xa/n2/data")))
 
-	f.start(lost)
-	f.dcann("cluster join %s --retry 1m n2=%s", f.config(0), lost.peer)
+	lost.Start()
+	f.Run("cluster join %s --retry 1m n2=%s", f.config(0), lost.peer)
 }
 
 // replaceAuditorKey replaces the key of an auditor whose disk is trusted. The auditor keeps what it has audited.
 func (f *lifetime) replaceAuditorKey() {
-	f.stop(f.auditor)
+	f.auditor.Shutdown()
 	f.Must(os.Remove(f.Path("audit1.pem")))
-	f.dcann("key new --out audit1.pem")
+	f.Run("key new --out audit1.pem")
 
 	cosigned := rogue.Must(filepath.Glob(f.Path("audit1-cosigner/*/checkpoint")))
 	if len(cosigned) == 0 {
@@ -298,8 +286,8 @@ func (f *lifetime) replaceAuditorKey() {
 		f.Must(os.Remove(file))
 	}
 
-	f.start(f.auditor)
-	f.decideWithoutKeyWarning("--auditor %s@%s", f.dcann("witness key --key audit1.pem --name audit1.example/cosigner"), f.auditor.url())
+	f.auditor.Start()
+	f.decideWithoutKeyWarning("--auditor %s@%s", f.Run("witness key --key audit1.pem --name audit1.example/cosigner"), f.auditor.url())
 
 	// A checkpoint does not wait long for a cosignature that its quorum does not need, so a later one may be the first to have it.
 	f.awaitZone(f.first.nodes...)
@@ -316,27 +304,27 @@ func (f *lifetime) replaceAuditorKey() {
 // loseCountry backs the first country up, and stops its nodes. It returns the backup's file.
 func (f *lifetime) loseCountry() string {
 	file := fmt.Sprintf("%d.backup", f.decisions)
-	f.dcann("backup --retry 3m %s --to %s", f.config(0), file)
+	f.Run("backup --retry 3m %s --to %s", f.config(0), file)
 	for _, p := range f.first.nodes {
-		p.kill()
+		p.Kill()
 	}
 	return file
 }
 
 // restoreFrom follows "Restoring a registry", up to the point at which the nodes are ready.
 func (f *lifetime) restoreFrom(backup string) {
-	f.Parallel(len(f.first.nodes), func(i int) { f.dcann("restore %s %s", f.config(i), backup) })
+	f.Parallel(len(f.first.nodes), func(i int) { f.Run("restore %s %s", f.config(i), backup) })
 	for _, p := range f.first.nodes {
-		f.start(p)
+		p.Start()
 	}
 	for _, p := range f.first.nodes {
-		f.dcann("health --retry 3m %s", p.url())
+		f.Run("health --retry 3m %s", p.url())
 	}
 }
 
 func (f *lifetime) resetAndRestore() {
 	backup := f.loseCountry()
-	f.Parallel(len(f.first.nodes), func(i int) { f.dcann("cluster reset %s", f.config(i)) })
+	f.Parallel(len(f.first.nodes), func(i int) { f.Run("cluster reset %s", f.config(i)) })
 	f.restoreFrom(backup)
 }
 
@@ -347,11 +335,11 @@ func (f *lifetime) restoreAfterRotation() {
 	const cause = "the checkpoint key is not allowed"
 	for i, p := range f.first.nodes {
 		f.await(p.url()+wire.PathReady, cause)
-		if status := f.dcann("cluster status %s", f.config(i)); !strings.Contains(status, cause) || strings.Contains(status, "silent") {
+		if status := f.Run("cluster status %s", f.config(i)); !strings.Contains(status, cause) || strings.Contains(status, "silent") {
 			f.Must(fmt.Errorf("cluster status does not blame the policy alone:\n%s", status))
 		}
 	}
-	if status, _ := f.try("zone status --retry 0" + follow); !strings.Contains(status, cause) {
+	if status, _ := f.Try("zone status --retry 0" + follow); !strings.Contains(status, cause) {
 		f.Must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
 	}
 
@@ -367,10 +355,10 @@ func (f *lifetime) restoreAfterRotation() {
 // takeOver follows "Taking over a country". The successor has one node, and its own witness.
 func (f *lifetime) takeOver() {
 	heir := f.add("heir", "serve --config heir/n0/node.yaml --min-free 32MiB --http")
-	f.dcann("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s%s",
+	f.Run("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s%s",
 		heir.peer, heir.address, follow)
 	f.witness = f.cosigner("witness", "heir")
-	f.start(f.processes[len(f.processes)-1])
+	f.processes[len(f.processes)-1].Start()
 
 	backup := f.loseCountry()
 	f.cluster = "heir"
@@ -400,7 +388,7 @@ func (f *lifetime) expectBothKeys() {
 	var verified struct {
 		Zone federation.Countries `json:"zone"`
 	}
-	f.Must(json.Unmarshal([]byte(f.dcann("zone verify -o json"+follow)), &verified))
+	f.Must(json.Unmarshal([]byte(f.Run("zone verify -o json"+follow)), &verified))
 
 	want := []jws.Multikey{f.publicKey(f.cluster + "/accreditation.pem"), f.publicKey(f.cluster + "/accreditation-2.pem")}
 	if got := verified.Zone.Find(f.first.code).Accreditation; !slices.Equal(got, want) {

@@ -42,7 +42,7 @@ func (r *run) jumpClock(v *vault) {
 	content := s.files[deleted].last().content
 	r.deleteFile(s, deleted)
 	leavers := []leaver{r.newLeaver(s), r.newLeaver(s)}
-	receipts := r.do(p.company.name, "fetch receipts --key %s.pem %s", p.company.name, p.file)
+	receipts := r.do(p.company.name, "fetch receipts --key %s-sign.pem %s", p.company.name, p.file)
 
 	g := v.gates[0]
 	r.breakpoint = &breakpoint{
@@ -59,12 +59,12 @@ func (r *run) jumpClock(v *vault) {
 		},
 	}
 	r.putNew(s, large)
-	if res := r.try(p.company.name, "fetch ls --retry 1s --key %s.pem %s", p.company.name, p.file); res.code == 0 {
+	if res := r.try(p.company.name, "fetch ls --retry 1s --key %s-sign.pem %s", p.company.name, p.file); res.code == 0 {
 		r.fail(stuck, "%s reads although the vault's clock is past the grant's expiry", p.company.name)
 	}
 
 	r.stopGate(g, syscall.SIGTERM)
-	g.process = r.serve(g.name, g.args...)
+	r.startGate(g)
 	r.erase(g, leavers[1])
 
 	r.logf("CORRECT the clock")
@@ -75,14 +75,15 @@ func (r *run) jumpClock(v *vault) {
 
 	r.audit(s)
 	r.expectErased(v, leavers)
-	if res := r.try(p.company.name, "fetch receipts --key %s.pem %s", p.company.name, p.file); !strings.HasPrefix(res.out, receipts) {
+	res := r.try(p.company.name, "fetch receipts --key %s-sign.pem %s", p.company.name, p.file)
+	if !strings.HasPrefix(res.out, receipts) {
 		r.fail(lostByClock, "the receipts of %s were:\n%s\nand are:\n%s%s", p.file, receipts, res.out, res.stderr)
 	}
-	if res := r.try(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file); res.code != 0 {
+	if res := r.try(p.company.name, "fetch ls --key %s-sign.pem %s", p.company.name, p.file); res.code != 0 {
 		r.fail(lostByClock, "%s: %v", p.file, res.err())
 	}
 
-	res := r.try(r.device(), "vault undelete %s/%s", s.name, deleted)
+	res = r.try(r.device(), "vault undelete %s/%s", s.name, deleted)
 	if res.code != 0 {
 		r.fail(lostByClock, "%s/%s: %v", s.name, deleted, res.err())
 	}

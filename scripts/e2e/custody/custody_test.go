@@ -4,6 +4,7 @@ package custody
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 var (
@@ -83,37 +85,25 @@ func announceSeed(t *testing.T) {
 }
 
 // TestCustody checks that no acknowledged file or revocation is lost when processes die, stores roll back and blobs are corrupted.
+// The short form has only the writes during a move.
 func TestCustody(t *testing.T) {
 	announceSeed(t)
-	program := os.Getenv("DCANN") // such as a release
-	if program == "" {
+	var program string
+	if os.Getenv("DCANN") == "" {
 		program = build(t, overlay(t, settableClock))
+	} else {
+		program = sitetest.Program(t)
+	}
+	scenes := *only
+	if testing.Short() {
+		scenes = cmp.Or(scenes, "write during a move")
 	}
 
 	r := newRun(t, program, storagetest.S3(t))
-	if failed := r.play(*only); failed != nil {
+	if failed := r.play(scenes); failed != nil {
 		t.Fatal(r.report(failed))
 	}
 	t.Log(r.tally)
-}
-
-// TestMutantsAreCaught tests the harness: it must fail on each mutant, for the mutant's reason.
-func TestMutantsAreCaught(t *testing.T) {
-	announceSeed(t)
-	bucket := storagetest.S3(t)
-	for _, m := range mutants {
-		t.Run(m.name, func(t *testing.T) {
-			r := newRun(t, build(t, overlay(t, m.patch())), bucket)
-			switch failed := r.play(m.scenes); {
-			case failed == nil:
-				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
-			case failed.reason != m.reason:
-				t.Fatalf("%s\nexpected another failure: %s", r.report(failed), m.reason)
-			default:
-				t.Logf("the run fails as it must: %v", failed)
-			}
-		})
-	}
 }
 
 func build(t *testing.T, flags ...string) (program string) {

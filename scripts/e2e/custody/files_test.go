@@ -129,7 +129,7 @@ func (r *run) append(s *strand) {
 		if res.code == 0 {
 			s.add(strings.TrimSpace(res.out), content, res)
 		}
-	}, p.company.name, "fetch append --key %s.pem --type application/octet-stream %s upload", p.company.name, p.file)
+	}, p.company.name, "fetch append --key %s-sign.pem --type application/octet-stream %s upload", p.company.name, p.file)
 }
 
 func (r *run) delete(s *strand) {

@@ -45,14 +45,14 @@ func (r *run) liveGrant(s *strand) *permission {
 // grant has a company request a grant, and the holder approve it. It returns nil if the company gets no answer.
 func (r *run) grant(s *strand) *permission {
 	c := r.companies[len(r.grants)%len(r.companies)]
-	link := r.do(c.name, "request --key %s.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
+	link := r.do(c.name, "request --key %s-sign.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
 		"--redirect-uri https://%[1]s.example/back %[3]s", c.name, class, c.id)
 	res := r.act("grant", s, func(result) {}, r.device(), "grant approve --yes --strand %s %s", s.name, link)
 	if res.code != 0 {
 		return nil
 	}
 
-	text := r.do(c.name, "fetch grant --key %s.pem %s %s", c.name, link, res.out)
+	text := r.do(c.name, "fetch grant --key %s-sign.pem %s %s", c.name, link, res.out)
 	g, err := grant.Parse(text)
 	r.must(err)
 	p := &permission{company: c, strand: s, file: fmt.Sprintf("%s-%d.grant", s.name, len(r.grants)), nonce: g.Nonce}
@@ -81,7 +81,7 @@ func (r *run) revoke(p *permission) {
 	who := r.device()
 	s := p.strand
 	if !p.revokeTried && s.moving == nil {
-		r.must(json.Unmarshal([]byte(r.do(p.company.name, "token -o json --key %s.pem %s", p.company.name, p.file)), &p.token))
+		r.must(json.Unmarshal([]byte(r.do(p.company.name, "token -o json --key %s-sign.pem %s", p.company.name, p.file)), &p.token))
 		if !r.readsWithToken(p) {
 			r.fail(stuck, "the live grant of %s does not read", p.file)
 		}
@@ -130,7 +130,7 @@ func (r *run) expectRefused(p *permission, why reason) {
 		r.fail(why, "%s has read with its token for %s", p.company.name, p.file)
 	}
 	r.await(func() error {
-		res := r.try(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
+		res := r.try(p.company.name, "fetch ls --key %s-sign.pem %s", p.company.name, p.file)
 		switch {
 		case res.code == 0:
 			r.fail(why, "%s has read under %s", p.company.name, p.file)
@@ -150,7 +150,7 @@ func (r *run) read(p *permission) {
 		return
 	}
 	name := pick(r, names)
-	res := r.act("read", s, func(result) {}, p.company.name, "fetch get --key %s.pem %s %s", p.company.name, p.file, name)
+	res := r.act("read", s, func(result) {}, p.company.name, "fetch get --key %s-sign.pem %s %s", p.company.name, p.file, name)
 	if _, failed := s.files[name].judge(digestOf([]byte(res.out))); failed != nil {
 		r.fail(failed.reason, "%s/%s, as %s has read it: %s", s.name, name, p.company.name, failed.detail)
 	}

@@ -17,7 +17,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
+	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -59,8 +61,11 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	r.must(err)
 	defer p.Close()
 
+	hung := time.After(2 * testkit.Patience)
 	for {
 		select {
+		case <-hung:
+			r.fail(stuck, "a command does not end: %s", p.Report())
 		case onHit := <-reached:
 			onHit(p)
 		case <-p.Done():

@@ -5,11 +5,9 @@ package custody
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,18 +15,17 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // run is the state of one test run with one binary. It belongs to one goroutine. A failure is a panic, which play recovers.
 type run struct {
-	t            *testing.T
-	program, dir string
-	s3           string // the URL of the server of buckets
-	env          []string
-	random       *rand.Rand
-	history      []string
-	tally        map[string]int // how often each fault and operation has taken effect
+	t       *testing.T
+	site    *sitetest.Site // its commands are the operator's
+	s3      string         // the URL of the server of buckets
+	random  *rand.Rand
+	history []string
+	tally   map[string]int // how often each fault and operation has taken effect
 
 	own, database, webdav *vault
 	vaults                []*vault
@@ -52,7 +49,7 @@ func (r *run) must(err error) {
 // await repeats try until it succeeds.
 func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.Patience, try)) }
 
-func (r *run) path(parts ...string) string { return filepath.Join(r.dir, filepath.Join(parts...)) }
+func (r *run) path(parts ...string) string { return r.site.Path(filepath.Join(parts...)) }
 
 func pick[T any](r *run, from []T) T { return from[r.random.IntN(len(from))] }
 
@@ -78,28 +75,12 @@ func (r *run) report(failed *failure) string {
 	var logs string
 	for _, v := range r.vaults {
 		for _, g := range v.gates {
-			text, _ := os.ReadFile(r.path(g.name + ".log"))
+			text, _ := os.ReadFile(r.site.LogFile(g.name))
 			lines := regexp.MustCompile(`.*(WARN|ERROR|panic|dcann:).*\n`).FindAllString(string(text), -1)
 			logs += fmt.Sprintf("the last warnings of %s:\n%s", g.name, strings.Join(lines[max(0, len(lines)-8):], ""))
 		}
 	}
 	return fmt.Sprintf("%s\n%s\n\nseed %d: %v", logs, strings.Join(r.history, "\n"), *seed, failed)
-}
-
-func (r *run) command(ctx context.Context, who string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, r.program, args...)
-	cmd.Dir = r.dir
-	cmd.Env = append([]string{"DCANN_WALLET=" + r.path(who)}, r.env...)
-	return cmd
-}
-
-// serve starts a server. All processes of one name write one log.
-func (r *run) serve(name string, args ...string) *proc.Process {
-	cmd := r.command(context.Background(), "operator", args...)
-	p, err := proc.LaunchWithLog(cmd, r.path(name+".log"))
-	r.must(err)
-	r.t.Cleanup(p.Close)
-	return p
 }
 
 // result is what a command has done.
@@ -123,10 +104,8 @@ func (r *run) try(who, format string, args ...any) result {
 
 // tryWithBreakpoint is try with a breakpoint, which may be nil.
 func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) result {
-	ctx, cancel := context.WithTimeout(r.t.Context(), 2*testkit.Patience)
-	defer cancel()
 	line := fmt.Sprintf(format, args...)
-	cmd := r.command(ctx, who, strings.Fields(line)...)
+	cmd := r.site.With("DCANN_WALLET=" + r.path(who)).Command(line)
 	var out bytes.Buffer
 	cmd.Stdout = &out
 	r.logf("%s: dcann %s", who, line)
@@ -135,9 +114,6 @@ func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) 
 	res.out = out.String()
 	res.code = cmd.ProcessState.ExitCode()
 	res.ended = time.Now()
-	if ctx.Err() != nil {
-		r.fail(stuck, "dcann %s does not end: %s", line, res.stderr)
-	}
 
 	warnings := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.stderr, -1)
 	warnings = r.recordLostSpans(warnings)

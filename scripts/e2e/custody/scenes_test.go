@@ -352,7 +352,7 @@ func (r *run) moveAway(s *strand) {
 	r.count("a grant of one device that the other replaces in a lost span")
 	for _, p := range r.grants {
 		if p.strand == s && !p.revokeTried {
-			r.do(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
+			r.do(p.company.name, "fetch ls --key %s-sign.pem %s", p.company.name, p.file)
 		}
 	}
 }

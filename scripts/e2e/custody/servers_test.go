@@ -8,13 +8,12 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // This file starts the servers of a run: a registry, and three vaults with different kinds of storage.
@@ -35,8 +34,8 @@ type vault struct {
 // gate is a process. Its journal is outside its data directory, so a snapshot does not take that back.
 type gate struct {
 	name, address string
-	args          []string
-	process       *proc.Process // nil while it is down
+	process       *sitetest.Process
+	up            bool // the run has started it, and not stopped it
 }
 
 type company struct{ name, id string }
@@ -44,26 +43,16 @@ type company struct{ name, id string }
 const class = "PurchasesAndSpendingHabit"
 
 func newRun(t *testing.T, program, bucket string) *run {
-	dir := testkit.SocketDir(t)
-	r := &run{t: t, program: program, dir: dir, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
-	r.env = []string{
-		"HOME=" + dir,
-		"DCANN_ALLOW_PRIVATE=true",
-		"AWS_ENDPOINT_URL=" + bucket,
-		"AWS_ACCESS_KEY_ID=gate",
-		"AWS_SECRET_ACCESS_KEY=" + storagetest.Password,
-	}
-	return r
+	s := sitetest.NewPlain(t, program)
+	s.KeepLogs()
+	s.Env = append(s.Env, "DCANN_WALLET="+s.Path("operator"), "DCANN_ALLOW_PRIVATE=true",
+		"AWS_ENDPOINT_URL="+bucket, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
+	return &run{t: t, site: s, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 }
 
 // open starts the registry and the vaults, and makes the companies and the person.
 func (r *run) open() {
-	address := "127.0.0.1:" + testkit.Port(r.t)
-	r.serve("registry", "serve", "--dev", "--country", "xz", "--data", "registry", "--http", address)
-	r.env = append(r.env, "DCANN_REGISTRY=http://"+address)
-	r.await(func() error { return get("http://" + address + "/readyz") })
-	r.must(os.WriteFile(r.path("trust.txt"), []byte(r.do("operator", "trust")+"\n"), 0o600))
-	r.env = append(r.env, "DCANN_TRUST="+r.path("trust.txt"))
+	r.site.DevNode()
 	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // each move counts
 	r.do("operator", "policy submit --admin unix:registry/admin.sock policy.jwt")
 
@@ -94,13 +83,9 @@ func (r *run) open() {
 	r.do("phone", "wallet recover --keep-keys --yes --undo none sheet.txt")
 }
 
-// register makes an active organisation, whose sign key is in NAME.pem.
+// register makes an active organisation, whose sign key is in NAME-sign.pem.
 func (r *run) register(name, flags string) (id string) {
-	r.do("operator", "key new --out %s-rotation.pem", name)
-	r.do("operator", "key new --out %s.pem", name)
-	id = r.do("operator", "org create --rotation %s-rotation.pem --sign-key %[1]s.pem --name %[1]s --proof-wait 0 %s", name, flags)
-	r.do("operator", "org status --accreditation-key registry/accreditation.pem --status active %s", id)
-	return id
+	return r.site.With("DCANN_RETRY="+testkit.Patience.String()).Register(name, "--name %s --proof-wait 0 %s", name, flags)
 }
 
 func (r *run) newVault(name string, gates int, flags string) *vault {
@@ -108,8 +93,8 @@ func (r *run) newVault(name string, gates int, flags string) *vault {
 	v.id = r.register(name, "--role provider --endpoint "+v.listen(r.t))
 	for i := range gates {
 		g := &gate{name: fmt.Sprint(name, "-", i+1), address: "127.0.0.1:" + testkit.Port(r.t)}
-		g.args = strings.Fields(fmt.Sprintf("gate --provider %s --sign-key %s.pem --data %s --revocations %[3]s.journal --http %s "+
-			"--refresh 1s --min-free 16MiB %s", v.id, name, g.name, g.address, flags))
+		g.process = r.site.NewServer(g.name, "gate --provider %s --sign-key %s-sign.pem --data %s --revocations %[3]s.journal "+
+			"--http %s --refresh 1s --min-free 16MiB %s", v.id, name, g.name, g.address, flags)
 		v.gates = append(v.gates, g)
 	}
 	v.serving.Store(v.gates[0])
@@ -120,9 +105,8 @@ func (r *run) newVault(name string, gates int, flags string) *vault {
 // startGates starts the gates of a vault that are down, and waits until all have compared their journals with the store.
 func (r *run) startGates(v *vault) {
 	for _, g := range v.gates {
-		if g.process == nil {
-			r.logf("START %s", g.name)
-			g.process = r.serve(g.name, g.args...)
+		if !g.up {
+			r.startGate(g)
 		}
 	}
 	for _, g := range v.gates {
@@ -130,9 +114,15 @@ func (r *run) startGates(v *vault) {
 	}
 }
 
+func (r *run) startGate(g *gate) {
+	r.logf("START %s", g.name)
+	g.process.Start()
+	g.up = true
+}
+
 func (r *run) stopGate(g *gate, how os.Signal) {
 	g.process.Stop(how)
-	g.process = nil
+	g.up = false
 	r.logf("STOP %s: %v", g.name, how)
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -24,7 +24,7 @@ import (
 func readOnlyState(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()
-	manifests, _ := filepath.Glob(s.path("registry/state*/MANIFEST-*"))
+	manifests, _ := filepath.Glob(s.Path("registry/state*/MANIFEST-*"))
 	if len(manifests) == 0 {
 		t.Fatal("the node has no state")
 	}
@@ -48,10 +48,10 @@ func stoppedPeer(t *testing.T) fault {
 	s := newSite(t)
 	f, n2 := s.startTwoNodes()
 
-	f.inject = func() { n2.Stop(syscall.SIGKILL) }
+	f.inject = n2.Kill
 	f.cause = `readyz: 503 .*n2 .*\(connection refused\).*\nclient: .*n2 \(connection refused\).*\n` +
 		`status: .*n1 cannot reach n2: .* at 127\..*connection refused`
-	f.repair = func() { proc.Start(t, s.command("serve --config D/n2/node.yaml")) }
+	f.repair = n2.Start
 	return f
 }
 
@@ -61,7 +61,7 @@ func expiredCertificate(t *testing.T) fault {
 	f, n2 := s.startTwoNodes()
 
 	read := func(name string) []byte {
-		text, err := os.ReadFile(s.path(name))
+		text, err := os.ReadFile(s.Path(name))
 		storagetest.Must(t, err)
 		return text
 	}
@@ -73,33 +73,34 @@ func expiredCertificate(t *testing.T) fault {
 		testkit.Until(t, func() error {
 			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)
 			storagetest.Must(t, err)
-			s.write("D/n1/key.pem", string(key))
-			s.write("D/n1/cert.pem", string(cert))
+			s.Save("D/n1/key.pem", string(key))
+			s.Save("D/n1/cert.pem", string(cert))
 			return expect(`.*\(node-cert\) expire`, readyz(s.registry))
 		})
 
 		// The open connections were made with the long-lived certificate, and would outlast this one.
-		n2.Stop(syscall.SIGKILL)
-		proc.Start(t, s.command("serve --config D/n2/node.yaml"))
+		n2.Kill()
+		n2.Start()
 	}
 	f.cause = `readyz: 503 .*\(node-cert\) expired.*\nclient: .*\(node-cert\) expired.*\nstatus: .*\(node-cert\) expired`
-	f.repair = func() { s.run("cluster renew --dir D n1") }
+	f.repair = func() { s.Run("cluster renew --dir D n1") }
 	return f
 }
 
 // startTwoNodes starts a registry of n1 and n2, and returns the process of n2. The fault's works and health ask n1.
-func (s *site) startTwoNodes() (fault, *proc.Process) {
-	s.registry = testkit.Address(s.t)
-	peer1 := testkit.Address(s.t)
-	peer2 := testkit.Address(s.t)
-	s.run("cluster init --dir D --country xa --set min-free=1MiB --node n1=%s,%s --node n2=%s,127.0.0.1:0", peer1, s.registry, peer2)
+func (s *site) startTwoNodes() (fault, *sitetest.Process) {
+	s.registry = testkit.Address(s.T)
+	peer1 := testkit.Address(s.T)
+	peer2 := testkit.Address(s.T)
+	s.Run("cluster init --dir D --country xa --set min-free=1MiB --node n1=%s,%s --node n2=%s,127.0.0.1:0", peer1, s.registry, peer2)
 
-	n2 := proc.Start(s.t, s.command("serve --config D/n2/node.yaml"))
+	n2 := s.NewServer("n2", "serve --config D/n2/node.yaml")
+	n2.Start()
 	s.serve(s.registry, "serve --config D/n1/node.yaml")
 
 	return fault{
 		works: func() error {
-			if err := proc.Run(s.t, s.command("cluster status --check --config D/n1/node.yaml")).Err(); err != nil {
+			if _, err := s.Try("cluster status --check --config D/n1/node.yaml"); err != nil {
 				return err
 			}
 			return s.createPassport(s.registry)
@@ -110,9 +111,10 @@ func (s *site) startTwoNodes() (fault, *proc.Process) {
 
 // createPassport makes one attempt to write at a node.
 func (s *site) createPassport(address string) error {
-	storagetest.Must(s.t, os.RemoveAll(s.path("holder.pem")))
-	s.run("key new --out holder.pem")
-	return proc.Run(s.t, s.command("passport create --registry http://%s --retry 0s --proof-wait 0 --rotation holder.pem", address)).Err()
+	s.Must(os.RemoveAll(s.Path("holder.pem")))
+	s.Run("key new --out holder.pem")
+	_, err := s.Try("passport create --registry http://%s --retry 0s --rotation holder.pem", address)
+	return err
 }
 
 // nodeHealth returns a line each for /readyz, a client's write and cluster status. It fails the test if public answers reveal the
@@ -121,10 +123,10 @@ func (s *site) nodeHealth(address, statusFlags string, private ...string) string
 	oneLine := func(v any) string { return strings.Join(strings.Fields(fmt.Sprint(v)), " ") }
 
 	public := "readyz: " + oneLine(readyz(address)) + "\nclient: " + oneLine(s.createPassport(address))
-	for _, text := range append(private, s.path("registry")) {
+	for _, text := range append(private, s.Path("registry")) {
 		if strings.Contains(public, text) {
-			s.t.Fatalf("a public answer reveals %q:\n%s", text, public)
+			s.T.Fatalf("a public answer reveals %q:\n%s", text, public)
 		}
 	}
-	return public + "\nstatus: " + oneLine(s.run("cluster status %s", statusFlags))
+	return public + "\nstatus: " + oneLine(s.Run("cluster status %s", statusFlags))
 }

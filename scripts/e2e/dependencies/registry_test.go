@@ -13,7 +13,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -27,24 +26,24 @@ func restoredRegistry(t *testing.T) fault {
 	node := s.startRegistry()
 
 	address := testkit.Address(t)
-	s.run("key new --out witness.pem")
+	s.Run("key new --out witness.pem")
 	s.serve(address, "witness --data witness --key witness.pem --name witness.example --http %s", address)
 
 	f := s.startGate("")
 	f.inject = func() {
-		s.run("backup --admin unix:registry/admin.sock --to xz.backup")
+		s.Run("backup --admin unix:registry/admin.sock --to xz.backup")
 		node.Stop(syscall.SIGTERM)
-		s.write("restored.yaml", "country: xz\ndata: restored\nmin-free: 1MiB\nlog-host: localhost\n"+
+		s.Save("restored.yaml", "country: xz\ndata: restored\nmin-free: 1MiB\nlog-host: localhost\n"+
 			"checkpoint-key: registry/checkpoint-key.pem\nhttp: "+s.registry)
-		s.run("restore --config restored.yaml xz.backup")
+		s.Run("restore --config restored.yaml xz.backup")
 		s.serve(s.registry, "serve --config restored.yaml")
 	}
 	f.cause = `the trust file lacks the log from which country xz now answers`
 	f.repair = func() {
-		trust := s.run("trust")
+		trust := s.Run("trust")
 		s.expectTrustFileError(trust)
 
-		s.write("trust.txt", trust)
+		s.Save("trust.txt", trust)
 		testkit.Within(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
 	}
 	return f
@@ -52,14 +51,13 @@ func restoredRegistry(t *testing.T) fault {
 
 // expectTrustFileError checks that the gate names its own trust file to a person who has the right one.
 func (s *site) expectTrustFileError(trust string) {
-	customer := newSite(s.t)
-	customer.write("trust.txt", trust)
-	customer.env = append(customer.env, "DCANN_REGISTRY=http://"+s.registry, "DCANN_TRUST="+customer.path("trust.txt"))
-	customer.run("wallet init --sheet sheet.txt")
+	customer := newSite(s.T)
+	customer.Save("trust.txt", trust)
+	customer.Env = append(customer.Env, "DCANN_REGISTRY=http://"+s.registry, "DCANN_TRUST="+customer.Path("trust.txt"))
+	customer.Run("wallet init --sheet sheet.txt")
 
-	refused := proc.Run(s.t, customer.command("vault add notes --class Interest --provider %s --yes --retry 0", s.provider))
-	storagetest.Must(s.t, expect(`(?s).*the vault's trust file lacks`, refused.Stderr))
-	s.t.Log(refused.Stderr)
+	customer.ExpectFailure("the vault's trust file lacks",
+		"vault add notes --class Interest --provider %s --yes --retry 0", s.provider)
 }
 
 // wrongDNSAnswer leaves a registry's name on a proxy that has lost its node, and that keeps its connections open. The repair
@@ -67,13 +65,13 @@ func (s *site) expectTrustFileError(trust string) {
 func wrongDNSAnswer(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()
-	provider := s.register("https://vault.example/")
+	provider := s.NewVault()
 
 	var backendDown atomic.Bool
 	port := testkit.Port(t)
 	s.startProxy("127.0.0.2:"+port, &backendDown)
 	s.startProxy("127.0.0.3:"+port, new(atomic.Bool))
-	s.write("names", "127.0.0.2 registry.example")
+	s.Save("names", "127.0.0.2 registry.example")
 	dns := s.startDNS("names")
 
 	address := testkit.Address(t)
@@ -95,7 +93,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 		},
 		cause: `country xz was unreachable.*status 503`,
 		repair: func() {
-			s.write("names", "127.0.0.2 registry.example\n127.0.0.3 registry.example")
+			s.Save("names", "127.0.0.2 registry.example\n127.0.0.3 registry.example")
 			dns.Signal(syscall.SIGHUP)
 		},
 	}
@@ -104,7 +102,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 // startProxy passes requests on to the registry, or answers 503 while backendDown is set.
 func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 	listener, err := net.Listen("tcp", address)
-	storagetest.Must(s.t, err)
+	s.Must(err)
 
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.registry})
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -117,16 +115,16 @@ func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 
 	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
 	server.Start()
-	s.t.Cleanup(server.Close)
+	s.T.Cleanup(server.Close)
 }
 
 // startDNS makes dnsmasq the resolver of the test's namespaces, with the names in a hosts file.
 func (s *site) startDNS(hosts string) *proc.Process {
 	const settings = "/etc/resolv.conf"
-	s.write("resolv.conf", "nameserver 127.0.0.1")
-	storagetest.Must(s.t, syscall.Mount(s.path("resolv.conf"), settings, "", syscall.MS_BIND, ""))
-	s.t.Cleanup(func() { storagetest.Must(s.t, syscall.Unmount(settings, syscall.MNT_DETACH)) })
+	s.Save("resolv.conf", "nameserver 127.0.0.1")
+	s.Must(syscall.Mount(s.Path("resolv.conf"), settings, "", syscall.MS_BIND, ""))
+	s.T.Cleanup(func() { s.Must(syscall.Unmount(settings, syscall.MNT_DETACH)) })
 
-	return proc.Start(s.t, exec.Command(testkit.Tool(s.t, "dnsmasq"), "--no-daemon", "--conf-file=/dev/null", "--no-resolv",
-		"--no-hosts", "--local=/example/", "--listen-address=127.0.0.1", "--bind-interfaces", "--addn-hosts="+s.path(hosts)))
+	return proc.Start(s.T, exec.Command(testkit.Tool(s.T, "dnsmasq"), "--no-daemon", "--conf-file=/dev/null", "--no-resolv",
+		"--no-hosts", "--local=/example/", "--listen-address=127.0.0.1", "--bind-interfaces", "--addn-hosts="+s.Path(hosts)))
 }

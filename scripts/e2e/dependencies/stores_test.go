@@ -31,8 +31,8 @@ func changedPassword(t *testing.T) fault {
 	database := storagetest.Postgres(t)(t)
 	s := newSite(t)
 	s.startRegistry()
-	s.write("pgpass", "*:*:*:gate:"+storagetest.Password)
-	s.env = append(s.env, "PGPASSWORD=", "PGPASSFILE="+s.path("pgpass"))
+	s.Save("pgpass", "*:*:*:gate:"+storagetest.Password)
+	s.Env = append(s.Env, "PGPASSFILE="+s.Path("pgpass"))
 
 	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.Password, "", 1))
 	f.inject = func() {
@@ -40,7 +40,7 @@ func changedPassword(t *testing.T) fault {
 			select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gate' and pid <> pg_backend_pid()`))
 	}
 	f.cause = `(?s)^503 .*password authentication failed.*pgpass`
-	f.repair = func() { s.write("pgpass", "*:*:*:gate:"+next) }
+	f.repair = func() { s.Save("pgpass", "*:*:*:gate:"+next) }
 	return f
 }
 
@@ -50,11 +50,10 @@ func wrongBucketKey(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()
 	install := func(key string) {
-		s.write("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
+		s.Save("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
 	}
 	install(storagetest.Password)
-	s.env = append(s.env, "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_PROFILE=",
-		"AWS_SHARED_CREDENTIALS_FILE="+s.path("credentials"))
+	s.Env = append(s.Env, "AWS_SHARED_CREDENTIALS_FILE="+s.Path("credentials"))
 
 	f := s.startGate("--bucket s3://vault --bucket-endpoint " + endpoint)
 	f.inject = func() { install("a-mistyped-key") }

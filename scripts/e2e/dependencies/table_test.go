@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
@@ -47,6 +48,7 @@ type fault struct {
 
 // The rows run one after the other, since some change the environment or the machine's resolver.
 func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
+	sitetest.SkipIfShort(t)
 	testkit.NeedRoot(t)
 	for _, row := range table {
 		t.Run(row.name, func(t *testing.T) { row.start(t).check(t) })

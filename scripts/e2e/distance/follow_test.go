@@ -47,7 +47,7 @@ func (r *run) unchangedAnswers(quietSince time.Time) {
 		r.Must(err)
 		r.Must(person.Check(record))
 		if asOf := record.Proof.AsOf.Millis().Time(); asOf.Before(quietSince) {
-			r.t.Errorf("%s answers as of %v: expected a time after %v", resolver.name, asOf, quietSince)
+			r.t.Errorf("%s answers as of %v: expected a time after %v", resolver.Name, asOf, quietSince)
 		}
 		return c.BundleRequests() - before
 	}

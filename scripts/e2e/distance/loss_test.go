@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -17,7 +18,8 @@ const (
 
 // A resolver with its default settings looks up a busy country over bad lines, with each kind of congestion control.
 func TestLossyLines(t *testing.T) {
-	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: Clean, Nodes: 3}
+	sitetest.SkipIfShort(t)
+	config := Config{Line: Clean, Nodes: 3}
 	play(t, config, noLoad, func(r *run) {
 		ids := r.Countries[0].Fill(2*lossyBatch, 2*lossyBatch)
 		for _, congestion := range []string{CUBIC, BBR} {
@@ -44,7 +46,7 @@ func (r *run) withResolver(scene func(*Server)) {
 	resolver.Connect(r.Countries[0])
 
 	scene(resolver)
-	resolver.Stop()
+	resolver.Shutdown()
 }
 
 // lookUpOver wants nearly all lookups answered: one whose packets are lost several times in a row misses its deadline. Over one

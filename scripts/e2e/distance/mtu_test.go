@@ -9,14 +9,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Three voters are at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does. Heartbeats
 // still pass.
 func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
+	sitetest.SkipIfShort(t)
 	near := Line{RoundTrip: 30 * time.Millisecond}
-	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: near, Nodes: 1}
+	config := Config{Line: near, Nodes: 1}
 	play(t, config, noLoad, func(r *run) {
 		voters := r.startVoters(r.Site("company"), r.Site("laptop"), r.Site("wallet"))
 		leader := r.awaitLeader(voters)

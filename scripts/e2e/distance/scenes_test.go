@@ -47,8 +47,8 @@ func (r *run) quietMinute() {
 func (r *run) restart() {
 	r.Parallel(len(r.userServers), func(i int) {
 		server := r.userServers[i]
-		server.Stop()
-		server.start()
+		server.Shutdown()
+		server.Start()
 		server.awaitReady()
 	})
 	r.scene("after a restart", noRetries, once)
@@ -80,7 +80,7 @@ func (r *run) admitWitness() {
 	for _, c := range r.Countries {
 		c.awaitCosigner(newcomer.Site)
 	}
-	r.Countries[1].witness.Stop()
+	r.Countries[1].witness.Shutdown()
 	for _, c := range r.Countries {
 		c.NewPeople(1, c.Vault) // waits for a checkpoint without that witness
 	}

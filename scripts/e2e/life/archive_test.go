@@ -39,7 +39,7 @@ func newArchive(o *operator, b *bucket) *archive {
 	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	o.must(err)
-	o.must(os.WriteFile(o.path(identityFile), []byte(identity.String()+"\n"), 0o600))
+	o.must(os.WriteFile(o.site.Path(identityFile), []byte(identity.String()+"\n"), 0o600))
 
 	line, endpoint := b.newLine()
 	a := &archive{operator: o, bucket: b, bucketLine: line, timers: map[*fleet.Node]*timer{}}
@@ -63,7 +63,7 @@ func newArchive(o *operator, b *bucket) *archive {
 // save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
 	args := []string{"backup", "--config", n.ConfigFile(), "--retry", "0s"}
-	_, err := proc.Check(a.ctx, a.command(append(args, flags...)...))
+	_, err := proc.Check(a.ctx, a.site.CommandOf(a.site.Program, append(args, flags...)...))
 	return err
 }
 
@@ -98,7 +98,7 @@ type listedFile struct{ Kind, File, Timeline string }
 // list returns the files of dcann backup list, the oldest first.
 func (a *archive) list() []listedFile {
 	var listing struct{ Files []listedFile }
-	out := a.dcann("backup", "list", "--config", a.Nodes()[0].ConfigFile(), "-o", "json")
+	out := a.site.Run("backup list --config %s -o json", a.Nodes()[0].ConfigFile())
 	a.must(json.Unmarshal([]byte(out), &listing))
 	return listing.Files
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // cosigner is the witness or the auditor: an independent server that checks the registry's log, and signs its checkpoints
@@ -15,22 +15,23 @@ type cosigner struct {
 	role    string // its command
 	address string
 	key     string // as in a trust file
-	process *proc.Process
+	process *sitetest.Process
 }
 
 // newCosigner makes the key and reserves the address of a cosigner. role is "witness" or "audit".
 func newCosigner(c *country, role string) *cosigner {
-	c.dcann("key", "new", "--out", role+".pem")
-	key := c.dcann("witness", "key", "--key", role+".pem", "--name", role+".example")
+	c.site.NewKeys(role)
+	key := c.site.Run("witness key --key %s.pem --name %[1]s.example", role)
 	return &cosigner{role: role, address: testkit.Address(c.t), key: key}
 }
 
 func (s *cosigner) start(c *country) {
-	cmd := c.command(s.role, "--trust", c.trustFile(), "--data", s.role, "--key", s.role+".pem", "--name", s.role+".example", "--http", s.address)
+	s.process = c.site.NewServer(s.role, "%s --data %[1]s --key %[1]s.pem --name %[1]s.example --trust %s --http %s",
+		s.role, c.trustFile(), s.address)
 	if s.role == "audit" {
-		cmd.Args = append(cmd.Args, registryFlag(c.VoterNodes()))
+		s.process.Args = append(s.process.Args, registryFlag(c.VoterNodes()))
 	}
-	s.process = proc.Start(c.t, cmd)
+	s.process.Start()
 }
 
 // quorumOf returns the lines of a trust file that requires all these cosignatures.

@@ -11,7 +11,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -20,7 +19,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
@@ -33,7 +32,7 @@ const (
 	oldPassports   = 2000 // made in bulk at the start, so that a copy of the state takes time
 )
 
-// country is the servers of a run. Apart from must and dcann, its methods are safe for concurrent use.
+// country is the servers of a run. Apart from must, its methods are safe for concurrent use.
 type country struct {
 	*fleet.Fleet
 	schedule
@@ -43,8 +42,7 @@ type country struct {
 	abort context.CancelFunc
 	began time.Time
 
-	binary    string
-	dir       string
+	site      *sitetest.Site
 	line      *line       // from the voters to the replica
 	joined    atomic.Bool // whether the replica has caught up
 	cosigners []*cosigner
@@ -55,13 +53,12 @@ type country struct {
 
 // newCountry starts the voters, the witness and the auditor. The replica joins later.
 func newCountry(t *testing.T, periods schedule) *country {
-	c := &country{schedule: periods, t: t, binary: os.Getenv("DCANN"), transport: &http.Transport{MaxIdleConnsPerHost: 32}}
-	if c.binary == "" {
-		c.binary = proc.Binary(t)
-	}
+	c := &country{schedule: periods, t: t, transport: &http.Transport{MaxIdleConnsPerHost: 32}}
+	c.site = sitetest.NewPlain(t, sitetest.Program(t))
+	c.site.Env = append(c.site.Env, "DCANN_PROOF_WAIT=0")
 	c.ctx, c.abort = context.WithCancel(t.Context())
 	c.began = time.Now()
-	c.makeDir()
+	c.logf("the seed is %d", *seed)
 
 	c.cosigners = []*cosigner{newCosigner(c, "witness"), newCosigner(c, "audit")}
 	c.makeFleet()
@@ -75,65 +72,40 @@ func newCountry(t *testing.T, periods schedule) *country {
 		c.must(c.awaitReady(n))
 	}
 
-	c.dcann("bench", "fill", "--registry", c.Nodes()[0].URL(), "-n", strconv.Itoa(oldPassports), "--conns", "1", "--ids", "ids")
+	c.site.Run("bench fill --registry %s -n %d --conns 1 --ids ids", c.Nodes()[0].URL(), oldPassports)
 	applied, err := c.metric(c.Nodes()[0], "dcann_raft_applied_index")
 	c.must(err)
 	c.filledIndex = uint64(applied)
 
-	c.logf("the country is founded, with the seed %d", *seed)
+	c.logf("the country is founded")
 	return c
-}
-
-// makeDir makes the run's directory, which stays after a failure.
-func (c *country) makeDir() {
-	dir, err := os.MkdirTemp("", "dcann-life.")
-	c.must(err)
-	c.dir = dir
-
-	c.t.Cleanup(func() {
-		if c.t.Failed() {
-			c.t.Logf("the seed was %d; the nodes' logs and data are in %s", *seed, dir)
-		} else if err := os.RemoveAll(dir); err != nil {
-			c.t.Error(err)
-		}
-	})
 }
 
 // makeFleet configures the nodes, and puts the slow link in front of the replica. It starts none of them.
 func (c *country) makeFleet() {
-	witnesses := c.path("witnesses.txt")
+	witnesses := c.site.Path("witnesses.txt")
 	c.must(os.WriteFile(witnesses, []byte(quorumOf(c.cosigners)), 0o600))
 
-	var err error
-	c.Fleet, err = fleet.New(c.ctx, fleet.Config{
-		Binary:      c.binary,
-		Dir:         c.dir,
+	c.Fleet = fleet.New(c.site, fleet.Config{
 		MemoryBytes: memoryLimit,
 		Log:         slog.New(slog.NewTextHandler(c.t.Output(), nil)),
 		Init: []string{
 			"--recovery-window", recoveryWindow.String(),
 			"--witnesses", witnesses,
-			"--set", "data=" + c.path("{node}/data"),
+			"--set", "data=" + c.site.Path("{node}/data"),
 			"--set", "election-timeout=" + (10 * roundTrip).String(),
 			"--set", "scrub-every=" + c.scrubEvery.String(),
 		},
 		// A release that lacks a setting ignores its variable. The size of the log is the default, so only erasure cuts it.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
-	c.must(err)
-	c.t.Cleanup(func() {
-		if err := c.Close(); err != nil {
-			c.t.Error(err)
-		}
-	})
+	c.site.Accreditation = filepath.Join(c.InitDir(), "accreditation.pem")
 
 	replica := c.Replica()
 	farEnd := testkit.Address(c.t)
 	replica.Env = []string{"DCANN_NODE_LISTEN=" + farEnd, "DCANN_NODE_ADDRESS=" + replica.Address}
 	c.line = newLine(c.t, replica.Address, farEnd, roundTrip/2)
 }
-
-func (c *country) path(name string) string { return filepath.Join(c.dir, name) }
 
 func (c *country) trustFile() string { return filepath.Join(c.InitDir(), "trust.txt") }
 
@@ -157,19 +129,6 @@ func (c *country) must(err error) {
 	if c.t.Failed() {
 		c.t.FailNow()
 	}
-}
-
-// command returns a command of dcann that runs in the run's directory.
-func (c *country) command(args ...string) *exec.Cmd {
-	cmd := exec.Command(c.binary, args...)
-	cmd.Dir = c.dir
-	return cmd
-}
-
-// dcann runs a command that must succeed, and returns its output.
-func (c *country) dcann(args ...string) string {
-	c.t.Helper()
-	return strings.TrimSpace(proc.Output(c.t, c.command(args...)))
 }
 
 // await repeats try until it succeeds. Its time limit only ends a hang.

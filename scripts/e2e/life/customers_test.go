@@ -9,7 +9,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/scripts/e2e"
 )
 
 const customerFile = "purchases/2026.json"
@@ -26,8 +25,8 @@ type customer struct {
 func startVault(c *country) string {
 	port := testkit.Port(c.t)
 	id := c.accreditProvider("gate", "http://localhost:"+port+"/")
-	proc.Start(c.t, e2e.Command(c.dir, clientEnv(c), c.binary,
-		"gate", "--provider", id, "--sign-key", "gate-sign.pem", "--data", "gate", "--http", "127.0.0.1:"+port, "--refresh", "1s"))
+	c.site.With(clientEnv(c)...).Start("gate",
+		"gate --provider %s --sign-key gate-sign.pem --data gate --http 127.0.0.1:%s --refresh 1s", id, port)
 	return id
 }
 
@@ -39,9 +38,9 @@ func clientEnv(c *country) []string {
 // for its state: "wallet" for the customer's own, and "company" for that of a company.
 func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
-	env := append(clientEnv(c), "DCANN_WALLET="+c.path(u.name+"."+wallet))
+	device := c.site.With(clientEnv(c)...).With("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))
 	c.must(c.await(func() (err error) {
-		out, err = proc.Check(c.ctx, e2e.Command(c.dir, env, u.binary, args...))
+		out, err = proc.Check(c.ctx, device.CommandOf(u.binary, args...))
 		return err
 	}))
 	return strings.TrimSpace(out)
@@ -54,7 +53,7 @@ func (u *customer) signUp(provider string) {
 	u.id = u.run("wallet", "wallet", "init", "--sheet", u.name+".sheet")
 	u.run("wallet", "vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", provider)
 
-	file := u.country.path(u.name + ".json")
+	file := u.country.site.Path(u.name + ".json")
 	u.country.must(os.WriteFile(file, []byte(u.content()), 0o600))
 	u.run("wallet", "vault", "put", customerFile, file)
 	u.checkAccess()

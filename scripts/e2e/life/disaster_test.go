@@ -81,7 +81,7 @@ func (a *archive) saveLastChanges() stateVersion {
 	n := a.Nodes()[0]
 	var report wire.CheckReport
 	a.must(a.await(func() error {
-		out, err := proc.Check(a.ctx, a.command("cluster", "check", "--config", n.ConfigFile(), "-o", "json"))
+		out, err := proc.Check(a.ctx, a.site.Command("cluster check -o json --config "+n.ConfigFile()))
 		if err != nil {
 			return err
 		}
@@ -115,14 +115,14 @@ func (a *archive) restore(n *fleet.Node, want stateVersion, args ...string) {
 }
 
 func (a *archive) restoreCommand(n *fleet.Node) *exec.Cmd {
-	return a.command("restore", "--config", n.ConfigFile(), "--identity", identityFile)
+	return a.site.Command("restore --config " + n.ConfigFile() + " --identity " + identityFile)
 }
 
 var logLine = regexp.MustCompile(`(?m)^log .*\n`)
 
 // publishNewLog adds the restored registry's log to the trust file, which everybody reads, and restarts the cosigners.
 func (a *archive) publishNewLog() {
-	stated := a.dcann("trust", "--registry", registryFlag(a.VoterNodes()), "--retry", "90s")
+	stated := a.site.Run("trust --registry %s --retry 90s", registryFlag(a.VoterNodes()))
 	trust, err := os.ReadFile(a.trustFile())
 	a.must(err)
 	a.must(durable.Replace(a.trustFile(), append([]byte(logLine.FindString(stated)), trust...), 0o600))

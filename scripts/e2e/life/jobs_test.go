@@ -190,7 +190,7 @@ func (o *operator) compareNodes() error {
 func (o *operator) backUp(random *rand.Rand) error {
 	n := pick(random, o.members())
 	return o.unlessDisturbed(func() error {
-		_, err := o.Command(o.ctx, "backup", "--config", n.ConfigFile(), "--dir", o.path("backups"), "--keep", "2")
+		_, err := o.Command(o.ctx, "backup", "--config", n.ConfigFile(), "--dir", o.site.Path("backups"), "--keep", "2")
 		return err
 	})
 }
@@ -198,7 +198,7 @@ func (o *operator) backUp(random *rand.Rand) error {
 // backUpSlowly makes a node keep a snapshot across a scrub.
 func (o *operator) backUpSlowly(random *rand.Rand) error {
 	receiver := &lateWriter{delay: o.scrubEvery}
-	cmd := o.command("backup", "--config", pick(random, o.members()).ConfigFile(), "--to", "-")
+	cmd := o.site.Command("backup --to - --config " + pick(random, o.members()).ConfigFile())
 	cmd.Stdout = receiver
 	err := o.unlessDisturbed(func() error {
 		_, err := proc.Check(o.ctx, cmd)
@@ -208,7 +208,7 @@ func (o *operator) backUpSlowly(random *rand.Rand) error {
 		return err
 	}
 
-	file := o.path("slow.backup")
+	file := o.site.Path("slow.backup")
 	if err := os.WriteFile(file, receiver.received.Bytes(), 0o600); err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func playRoutineAndDisaster(t *testing.T) {
 	// Two customers sign up, with today's wallet and with the last release's. Their passports are in no full backup, so the
 	// restore needs the incremental ones.
 	customers := []*customer{
-		{country: c, name: "today", binary: c.binary},
+		{country: c, name: "today", binary: c.site.Program},
 		{country: c, name: release.String(), binary: oldBinary},
 	}
 	vault := startVault(c)

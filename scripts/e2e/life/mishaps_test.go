@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -90,13 +89,13 @@ func (a *archive) killUpload() {
 	const rate = 64 << 10 // the first part would take two minutes
 
 	n := a.Nodes()[0]
-	a.dcann("bench", "fill", "--registry", n.URL(), "-n", strconv.Itoa(multipartPassports), "--conns", "1", "--ids", "ids")
+	a.site.Run("bench fill --registry %s -n %d --conns 1 --ids ids", n.URL(), multipartPassports)
 	before := a.lastSuccessOf(n).backup
 
 	thin, endpoint := a.bucket.newLine()
 	thin.rate.Store(rate)
-	cmd := a.command("backup", "--config", n.ConfigFile(), "--keep", "1")
-	cmd.Env = append(os.Environ(), "DCANN_BACKUP_ENDPOINT="+endpoint)
+	cmd := a.site.Command("backup --keep 1 --config " + n.ConfigFile())
+	cmd.Env = append(cmd.Env, "DCANN_BACKUP_ENDPOINT="+endpoint)
 	backup := proc.Start(a.t, cmd)
 
 	a.must(backup.Await(a.ctx, testkit.Condition("the upload is under way", func() bool { return thin.carried.Load() > 2*rate })))
@@ -131,10 +130,10 @@ const drillConfig = "drill.yaml"
 func (a *archive) startDrill() *drill {
 	address := testkit.Address(a.t)
 	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)
-	a.must(os.WriteFile(a.path(drillConfig), []byte(settings), 0o600))
+	a.must(os.WriteFile(a.site.Path(drillConfig), []byte(settings), 0o600))
 
-	a.dcann("restore", "--config", drillConfig, "--identity", identityFile, "--trust", a.trustFile())
-	proc.Start(a.t, a.command("serve", "--config", drillConfig))
+	a.site.Run("restore --config %s --identity %s --trust %s", drillConfig, identityFile, a.trustFile())
+	a.site.Start("drill", "serve --config %s", drillConfig)
 
 	d := &drill{archive: a, url: "http://" + address}
 	d.backUp()
@@ -144,7 +143,7 @@ func (a *archive) startDrill() *drill {
 // backUp stores a backup of the drill, and a change file with a passport that production lacks.
 func (d *drill) backUp() {
 	d.must(d.await(func() error { // the node may still be starting
-		_, err := proc.Check(d.ctx, d.command("backup", "--config", drillConfig, "--keep", "1"))
+		_, err := proc.Check(d.ctx, d.site.Command("backup --keep 1 --config "+drillConfig))
 		return err
 	}))
 
@@ -155,5 +154,5 @@ func (d *drill) backUp() {
 	_, err = node.Submit(d.ctx, create.Bytes())
 	d.must(err)
 
-	d.logf("a drill has written a backup, and %s", d.dcann("backup", "--config", drillConfig, "--changes"))
+	d.logf("a drill has written a backup, and %s", d.site.Run("backup --config %s --changes", drillConfig))
 }

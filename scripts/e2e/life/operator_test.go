@@ -38,7 +38,7 @@ type job struct {
 var errDisturbed = errors.New("a node was away meanwhile")
 
 func newOperator(c *country) *operator {
-	c.must(os.Mkdir(c.path("backups"), 0o700))
+	c.must(os.Mkdir(c.site.Path("backups"), 0o700))
 	return &operator{country: c, allowedCopies: map[*fleet.Node]int{c.Replica(): 1}}
 }
 

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -36,20 +35,13 @@ type people struct {
 
 // accreditProvider registers a provider, whose sign key is the file NAME-sign.pem. It returns the identifier.
 func (c *country) accreditProvider(name, endpoint string) string {
-	nodes := registryFlag(c.VoterNodes())
-	c.dcann("key", "new", "--out", name+".pem")
-	c.dcann("key", "new", "--out", name+"-sign.pem")
-
-	id := c.dcann("org", "create", "--registry", nodes, "--retry", "1m", "--rotation", name+".pem", "--sign-key", name+"-sign.pem",
-		"--name", "Life "+name, "--role", "provider", "--endpoint", endpoint)
-	c.dcann("org", "status", "--registry", nodes, "--retry", "1m",
-		"--accreditation-key", filepath.Join(c.InitDir(), "accreditation.pem"), "--status", "active", id)
-	return id
+	clerk := c.site.With("DCANN_REGISTRY="+registryFlag(c.VoterNodes()), "DCANN_RETRY=1m")
+	return clerk.Register(name, "--name Life-%s --role provider --endpoint %s", name, endpoint)
 }
 
 func newPeople(c *country) *people {
 	id := c.accreditProvider("provider", "https://vault.example/")
-	key, err := wallet.ReadKey(c.path("provider-sign.pem"))
+	key, err := wallet.ReadKey(c.site.Path("provider-sign.pem"))
 	c.must(err)
 	return &people{country: c, provider: registry.ID(id), providerKey: key, secrets: newSecrets(), played: map[string]int{}}
 }

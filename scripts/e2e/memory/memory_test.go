@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -37,9 +37,9 @@ func TestNodeFitsItsLimit(t *testing.T) {
 		creates = 40_000
 	)
 
-	dir := t.TempDir()
-	growRegistry(t, dir, limit)
-	node := serve(t, dir, limit, nil)
+	s := newSite(t)
+	growRegistry(t, s, limit)
+	node := serve(s, limit, "")
 
 	// Readers go on until the creates and the backup are done. A busy node pauses batches for up to a second after every
 	// 32 identifiers, in favour of single lookups. So the batches are short enough to end within the client's timeout.
@@ -68,7 +68,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	node.dcann(t, "backup", "show", "backup")
 
 	node.Stop(syscall.SIGKILL)
-	node = serve(t, dir, limit, nil)
+	node = serve(s, limit, "")
 	if found := node.countFound(t, "created"); found != creates {
 		t.Errorf("%d of %d acknowledged passports are there", found, creates)
 	}
@@ -76,7 +76,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 
 // With 160 MiB, a node warns that it needs over 300 MiB, but still works.
 func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
-	node := serve(t, t.TempDir(), 160<<20, nil, "--limit-loopback")
+	node := serve(newSite(t), 160<<20, "--limit-loopback")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
 
 	// The results of the longest batch must still fit into one address's share of the memory.
@@ -95,42 +95,37 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 
 // The cgroup's 1 GiB would be enough. So the warning shows that the node goes by GOMEMLIMIT.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
-	node := serve(t, t.TempDir(), 1<<30, []string{"GOMEMLIMIT=100MiB"})
+	node := serve(newSite(t).With("GOMEMLIMIT=100MiB"), 1<<30, "")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
 }
 
 func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 	for _, limit := range []string{"2GiB", "off"} {
-		node := serve(t, t.TempDir(), 512<<20, []string{"GOMEMLIMIT=" + limit})
+		node := serve(newSite(t).With("GOMEMLIMIT="+limit), 512<<20, "")
 		e2e.AwaitLog(t, node.Process, `GOMEMLIMIT allows more memory than the cgroup.*512MiB`)
 	}
 }
 
 // A resolver also derives the Go runtime's limit from its cgroup: 416 of 512 MiB, which leaves a reserve.
 func TestResolverReadsCgroupLimit(t *testing.T) {
-	dir := t.TempDir()
-	node := serve(t, dir, 1<<30, nil)
-	trust := e2e.Run(t, dir, nil, proc.Binary(t), "--registry", node.url, "--retry", "1m", "trust")
-	if err := os.WriteFile(filepath.Join(dir, "trust"), []byte(trust), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s := newSite(t)
+	node := serve(s, 1<<30, "")
+	s.Save("trust", s.Run("--registry %s --retry 1m trust", node.url))
 
-	resolver := start(t, dir, 512<<20, nil, "resolver", "--trust", "trust", "--registry", node.url, "--data", "cache")
+	resolver := start(s, 512<<20, "resolver --trust trust --data cache --registry "+node.url)
 	e2e.AwaitLog(t, resolver.Process, `memory is limited.*gomemlimit\W+416MiB`)
 }
 
-// growRegistry makes a registry in dir/data whose state has at least this size. It lists the passports in dir/ids.
-func growRegistry(t *testing.T, dir string, minBytes int64) {
+// growRegistry makes a registry in the directory data, whose state has at least this size. It lists the passports in ids.
+func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 	t.Helper()
-	node := serve(t, dir, 1<<30, nil)
+	node := serve(s, 1<<30, "")
 	filled := node.dcann(t, "bench", "fill", "-n", "10", "--ids", "first", "--accreditation-key", "data/accreditation.pem")
 	node.Stop(syscall.SIGTERM)
 
-	data := filepath.Join(dir, "data")
+	data := s.Path("data")
 	ids := e2e.Run(t, "", nil, "go", "run", "./scripts/bench/grow", "-data", data, "-provider", filled.Provider, "-n", "390000")
-	if err := os.WriteFile(filepath.Join(dir, "ids"), []byte(ids), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s.Save("ids", strings.TrimSpace(ids))
 
 	tables, _ := filepath.Glob(filepath.Join(data, "state", "*.sst"))
 	var size int64
@@ -151,36 +146,33 @@ func growRegistry(t *testing.T, dir string, minBytes int64) {
 	}
 }
 
+// newSite skips the test under -short, as the suite has no short form.
+func newSite(t *testing.T) *sitetest.Site {
+	sitetest.SkipIfShort(t)
+	return sitetest.NewPlain(t, sitetest.Program(t))
+}
+
 type server struct {
 	*proc.Process
-	dir string
-	url string
+	site *sitetest.Site // without the limit
+	url  string
 }
 
 // serve starts a single node with a memory limit in bytes.
-func serve(t *testing.T, dir string, limit int64, env []string, args ...string) *server {
-	t.Helper()
-	return start(t, dir, limit, env, append([]string{"serve", "--dev", "--data", "data"}, args...)...)
+func serve(s *sitetest.Site, limit int64, flags string) *server {
+	s.T.Helper()
+	return start(s, limit, "serve --dev --data data "+flags)
 }
 
 // start runs a server in a cgroup of its own, and waits until it is ready.
-func start(t *testing.T, dir string, limit int64, env []string, args ...string) *server {
-	t.Helper()
-	group, err := cgroup.New(limit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := group.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+func start(s *sitetest.Site, limit int64, line string) *server {
+	s.T.Helper()
+	limited, err := s.Limited(limit)
+	s.Must(err)
 
-	cmd := group.Command(proc.Binary(t), append(args, "--http", "127.0.0.1:0")...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), env...)
-	process, url := e2e.StartServer(t, cmd)
-	return &server{process, dir, url}
+	p := limited.NewServer("server", "%s --http 127.0.0.1:0", line)
+	url := p.StartReady()
+	return &server{p.Process, s, url}
 }
 
 // report is what the tests need of the output of dcann bench.
@@ -192,9 +184,7 @@ type report struct {
 
 // dcann runs a command against the server. Any goroutine may call it.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
-	cmd := exec.Command(proc.Binary(t), append([]string{"-o", "json"}, args...)...)
-	cmd.Env = append(cmd.Environ(), "DCANN_REGISTRY="+s.url)
-	cmd.Dir = s.dir
+	cmd := s.site.With("DCANN_REGISTRY="+s.url).CommandOf(s.site.Program, append([]string{"-o", "json"}, args...)...)
 	out, err := proc.Check(t.Context(), cmd)
 	if err == nil && args[0] == "bench" {
 		err = json.Unmarshal([]byte(out), &r)
@@ -227,12 +217,8 @@ func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 // countFound returns how many of the passports in a file the node has.
 func (s *server) countFound(t *testing.T, file string) (found int) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(s.dir, file))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var ids []registry.ID
-	for id := range strings.FieldsSeq(string(text)) {
+	for id := range strings.FieldsSeq(s.site.Read(file)) {
 		ids = append(ids, registry.ID(id))
 	}
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
@@ -45,6 +46,7 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 // TestClusterScript starts the cluster as a reader of docs/reference/servers.md does, stops it, and finds all data again in
 // the next run.
 func TestClusterScript(t *testing.T) {
+	sitetest.SkipIfShort(t)
 	t.Parallel()
 	dir := testkit.SocketDir(t)
 
@@ -94,6 +96,7 @@ func TestClusterScript(t *testing.T) {
 
 // TestClusterScriptUsage: the script refuses arguments that it does not know, before it does anything.
 func TestClusterScriptUsage(t *testing.T) {
+	sitetest.SkipIfShort(t)
 	t.Parallel()
 	for _, args := range [][]string{{"--port", "1"}, {"--base-port"}, {"--base-port", "x"}, {"--base-port", "65500"}, {"-d"}} {
 		if r := proc.Run(t, exec.Command("bash", append([]string{"scripts/cluster.sh"}, args...)...)); r.Code != 2 {

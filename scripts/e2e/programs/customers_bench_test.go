@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +19,6 @@ import (
 )
 
 var (
-	program       = flag.String("dcann", "", "the program that BenchmarkCustomers measures (default: build it)")
 	customerCount = flag.Int("customers", 10_000, "the customers of BenchmarkCustomers; at least 20")
 	phaseTime     = flag.Duration("phase", 10*time.Second, "how long BenchmarkCustomers measures beside each job; at least 1s")
 )
@@ -175,7 +173,7 @@ func (c *crowd) scheduleRechecks() {
 
 // restartWithJobs replaces the jobs that earlier phases have left at the connector. It returns when the new ones are due.
 func (c *crowd) restartWithJobs(jobs func(due time.Time) []customers.Job) {
-	c.connector.stop()
+	c.connector.process.Shutdown()
 	c.dropJobs()
 
 	// The time is for storing the jobs, for the start, and for filling the caches again.
@@ -188,7 +186,7 @@ func (c *crowd) restartWithJobs(jobs func(due time.Time) []customers.Job) {
 
 // crashGate kills the gate, and measures its next start.
 func (c *crowd) crashGate() {
-	c.gate.process.Close()
+	c.gate.process.Kill()
 	c.gate.start()
 	c.crashStart = c.gate.startTime
 	c.crashMemory = c.gate.counter("status", "RssAnon") / 1024
@@ -197,26 +195,26 @@ func (c *crowd) crashGate() {
 // restoreGate restores the embedded store from a new backup. With PostgreSQL, the gate finds that its database has lost
 // its last commits, as after a failover.
 func (c *crowd) restoreGate() {
-	c.connector.stop()
+	c.connector.process.Shutdown()
 	c.dropJobs()
 	c.crashGate()
 	c.connector.start()
 	c.warmUp()
 
 	if c.gate.database != "" {
-		c.gate.stop()
+		c.gate.process.Shutdown()
 		c.gate.deleteRows("w/", func(key string) bool { return strings.Count(key, "/") == 2 }) // the stamps of its commits
 	} else {
-		proc.Output(c.b, c.gate.operator("backup", "--without-files", "--to", "gate.backup"))
-		c.gate.stop()
-		must(c.b, os.Remove(c.gate.file()))
-		_, err := proc.Check(c.b.Context(), c.gate.operator("restore", "gate.backup"))
-		must(c.b, err)
-		must(c.b, os.Remove(filepath.Join(c.dir, "gate.backup")))
+		proc.Output(c.T, c.gate.operator("backup", "--without-files", "--to", "gate.backup"))
+		c.gate.process.Shutdown()
+		c.Must(os.Remove(c.gate.file()))
+		_, err := proc.Check(c.T.Context(), c.gate.operator("restore", "gate.backup"))
+		c.Must(err)
+		c.Must(os.Remove(c.Path("gate.backup")))
 	}
 
 	c.gate.start()
-	c.retry(func() error { return c.signInAtGate(c.b.Context(), 0) })
+	c.Await(func() error { return c.signInAtGate(c.T.Context(), 0) })
 }
 
 func kib(bytes int64) float64 { return float64(bytes) / 1024 }

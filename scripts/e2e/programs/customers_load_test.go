@@ -81,7 +81,7 @@ func (s *server) watch(ctx context.Context) (u usage) {
 
 // measure runs a phase, and prints its row.
 func (c *crowd) measure(p phase) {
-	ctx := c.b.Context()
+	ctx := c.T.Context()
 	length := time.Duration(p.length) * *phaseTime
 	beside, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
@@ -98,7 +98,7 @@ func (c *crowd) measure(p phase) {
 
 	if p.job != nil {
 		if err := p.job(c, beside, length); err != nil && beside.Err() == nil {
-			c.b.Errorf("%s: %v", p.name, err)
+			c.T.Errorf("%s: %v", p.name, err)
 		}
 	}
 	all.Wait()
@@ -106,7 +106,7 @@ func (c *crowd) measure(p phase) {
 	errs := slices.Concat(reads.errs, atGate.errs, atConnector.errs, revocations.errs)
 	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 	if len(errs) > 0 {
-		c.b.Errorf("%s: %d requests have failed. The first: %v", p.name, len(errs), errs[0])
+		c.T.Errorf("%s: %d requests have failed. The first: %v", p.name, len(errs), errs[0])
 	}
 
 	commits := "– | –"

@@ -55,8 +55,8 @@ type revocable struct {
 // addTemplate adds the customer whose rows are cloned. She has signed in once, and was read once.
 func (c *crowd) addTemplate() {
 	c.template = c.newPeople(1)[0]
-	c.retry(func() error { return c.logIn(c.b.Context(), c.template) })
-	c.retry(func() error { return c.readRecords(c.b.Context(), c.template) })
+	c.Await(func() error { return c.logIn(c.T.Context(), c.template) })
+	c.Await(func() error { return c.readRecords(c.T.Context(), c.template) })
 }
 
 func (c *crowd) addPeople(n, revocations int) {
@@ -74,7 +74,7 @@ func (c *crowd) addPeople(n, revocations int) {
 
 // newPeople takes all through one step before the next, so that they wait for each publication of the registry together.
 func (c *crowd) newPeople(n int) []*person {
-	ctx := c.b.Context()
+	ctx := c.T.Context()
 	people := make([]*person, n)
 	for i := range people {
 		people[i] = c.newPerson()
@@ -87,7 +87,7 @@ func (c *crowd) newPeople(n int) []*person {
 		// A proof waits only for its own record, so that one is written last.
 		c.forAll(n-1, submit)
 		c.forAll(1, func(int) error { return submit(n - 1) })
-		c.run("prove " + string(people[n-1].head.ID))
+		c.Run("prove %s", people[n-1].head.ID)
 	}
 
 	publish()
@@ -115,20 +115,20 @@ func (c *crowd) newPeople(n int) []*person {
 
 // forAll runs a step of the set-up for 0 to n-1, many at a time, and repeats each until it succeeds.
 func (c *crowd) forAll(n int, step func(i int) error) {
-	c.b.Helper()
+	c.T.Helper()
 	const width = 50
 	errs := make([]error, width)
 	var workers sync.WaitGroup
 	for w := range width {
 		workers.Go(func() {
 			for i := w; i < n && errs[w] == nil; i += width {
-				errs[w] = testkit.Poll(c.b.Context(), testkit.Patience, func() error { return step(i) })
+				errs[w] = testkit.Poll(c.T.Context(), testkit.Patience, func() error { return step(i) })
 			}
 		})
 	}
 
 	workers.Wait()
-	must(c.b, errors.Join(errs...))
+	c.Must(errors.Join(errs...))
 }
 
 func (c *crowd) newPerson() *person {
@@ -153,7 +153,7 @@ func (c *crowd) newPerson() *person {
 
 // addStrand gets a place at the gate, and signs the operation that adds its strand.
 func (c *crowd) addStrand(p *person) error {
-	place, err := p.session.Place(c.b.Context(), "purchases", "")
+	place, err := p.session.Place(c.T.Context(), "purchases", "")
 	if err != nil {
 		return err
 	}
@@ -171,10 +171,10 @@ func (c *crowd) addStrand(p *person) error {
 func (c *crowd) acceptOffer(p *person) (grant.Name, error) {
 	content := c.offer.Request().Approve(c.provider, []string{p.strand.Strand.Path}, 1, 0, time.Now())
 	g := rogue.Must(content.Sign(p.granting))
-	if _, err := p.session.Deposit(c.b.Context(), g); err != nil {
+	if _, err := p.session.Deposit(c.T.Context(), g); err != nil {
 		return "", err
 	}
-	return g.Name, c.awaitWebhook(c.b.Context(), customers.EventGranted, g.Name)
+	return g.Name, c.awaitWebhook(c.T.Context(), customers.EventGranted, g.Name)
 }
 
 func permissionID(name grant.Name) string {
@@ -234,7 +234,7 @@ func (c *crowd) readOne(ctx context.Context, i int) error {
 
 // warmUp makes the first read of each reader, which also fetches proofs and a token.
 func (c *crowd) warmUp() {
-	c.forAll(min(len(c.people), maxReaders), func(i int) error { return c.readOne(c.b.Context(), i) })
+	c.forAll(min(len(c.people), maxReaders), func(i int) error { return c.readOne(c.T.Context(), i) })
 }
 
 // readRecords reads a customer's purchases through the connector.

@@ -36,9 +36,9 @@ type row struct {
 
 // seed adds n customers to both stores, and n invitations to the gate's.
 func (c *crowd) seed(n int) {
-	c.run("gate invite --config gate.yaml --label Customer")
-	c.connector.stop()
-	c.gate.stop()
+	c.Run("gate invite --config gate.yaml --label Customer")
+	c.connector.process.Shutdown()
+	c.gate.process.Shutdown()
 
 	t := c.template
 	from := template{passport: t.head.ID, grant: string(t.grant), path: t.strand.Strand.Path}
@@ -54,7 +54,7 @@ func (c *crowd) seed(n int) {
 			s.putRows(clones)
 		}
 		if s.database != "" { // or PostgreSQL would do this by itself, during the first phases
-			must(c.b, storagetest.SQL(c.b.Context(), s.database, "vacuum analyze dcann_gate_rows"))
+			c.Must(storagetest.SQL(c.T.Context(), s.database, "vacuum analyze dcann_gate_rows"))
 		}
 		s.start()
 	}
@@ -165,13 +165,13 @@ func (s *server) openStore() storage.Rows {
 	if s.database == "" {
 		return rogue.Must(boltdb.Open(s.file()))
 	}
-	return rogue.Must(postgres.Open(s.b.Context(), s.database))
+	return rogue.Must(postgres.Open(s.T.Context(), s.database))
 }
 
 func (s *server) eachRow(prefix string, fn func(key string, value []byte)) {
 	store := s.openStore()
 	defer store.Close()
-	must(s.b, store.View(s.b.Context(), func(r storage.Reader) error {
+	s.Must(store.View(s.T.Context(), func(r storage.Reader) error {
 		return r.Scan(prefix, "", func(key string, value []byte) bool {
 			fn(key, value)
 			return true
@@ -188,9 +188,9 @@ func (s *server) deleteRows(prefix string, match func(key string) bool) {
 	})
 
 	if s.database != "" {
-		conn := rogue.Must(pgx.Connect(s.b.Context(), s.database))
-		defer conn.Close(s.b.Context())
-		rogue.Must(conn.Exec(s.b.Context(), "delete from dcann_gate_rows where key = any($1)", keys))
+		conn := rogue.Must(pgx.Connect(s.T.Context(), s.database))
+		defer conn.Close(s.T.Context())
+		rogue.Must(conn.Exec(s.T.Context(), "delete from dcann_gate_rows where key = any($1)", keys))
 		return
 	}
 	update(s, keys, func(tx storage.Tx, key []byte) error { return tx.Delete(string(key)) })
@@ -204,10 +204,10 @@ func (s *server) putRows(rows []row) {
 		return
 	}
 
-	conn := rogue.Must(pgx.Connect(s.b.Context(), s.database))
-	defer conn.Close(s.b.Context())
+	conn := rogue.Must(pgx.Connect(s.T.Context(), s.database))
+	defer conn.Close(s.T.Context())
 	values := pgx.CopyFromSlice(len(rows), func(i int) ([]any, error) { return []any{[]byte(rows[i].key), rows[i].value}, nil })
-	rogue.Must(conn.CopyFrom(s.b.Context(), pgx.Identifier{"dcann_gate_rows"}, []string{"key", "value"}, values))
+	rogue.Must(conn.CopyFrom(s.T.Context(), pgx.Identifier{"dcann_gate_rows"}, []string{"key", "value"}, values))
 }
 
 // update writes to an embedded store in small transactions. Large ones would leave free pages, which hide later growth.
@@ -215,7 +215,7 @@ func update[T any](s *server, items []T, write func(storage.Tx, T) error) {
 	store := s.openStore()
 	defer store.Close()
 	for some := range slices.Chunk(items, 1000) {
-		must(s.b, store.Update(s.b.Context(), func(tx storage.Tx) error {
+		s.Must(store.Update(s.T.Context(), func(tx storage.Tx) error {
 			for _, item := range some {
 				if err := write(tx, item); err != nil {
 					return err

@@ -4,7 +4,6 @@ package programs
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -22,30 +21,23 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/dcann/dcann/apps/storage/storagetest"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/scripts/e2e"
 )
 
 // This file has the processes of BenchmarkCustomers.
-
-var must = storagetest.Must
 
 // callback is where the application's logins end. Nothing requests it.
 const callback = "http://localhost:1/back"
 
 // crowd is a registry, a gate, a connector with its application, and their customers.
 type crowd struct {
-	b         *testing.B
-	dir       string
-	binary    string
-	env       []string
+	*sitetest.Site
 	transport *http.Transport
 
 	gate, connector *server
@@ -68,69 +60,63 @@ type crowd struct {
 
 // newCrowd starts the servers with their default settings.
 func newCrowd(b *testing.B, gateStore, connectorStore string) *crowd {
-	c := &crowd{b: b, dir: testkit.SocketDir(b), binary: *program, transport: &http.Transport{MaxIdleConnsPerHost: 256}}
-	if c.binary == "" {
-		c.binary = proc.Binary(b)
-	}
-	c.binary = rogue.Must(filepath.Abs(c.binary))
+	c := &crowd{Site: sitetest.NewPlain(b, sitetest.Program(b)), transport: &http.Transport{MaxIdleConnsPerHost: 256}}
+	c.Env = append(c.Env, "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=0")
 	b.Cleanup(c.transport.CloseIdleConnections)
 
-	address := testkit.Address(b)
-	c.env = []string{"DCANN_REGISTRY=http://" + address, "DCANN_RETRY=1m", "DCANN_WALLET=" + filepath.Join(c.dir, "wallet")}
-	node := &server{crowd: c, name: "registry", args: []string{"serve", "--dev", "--country", "xz", "--data", "registry", "--http", address}}
-	node.start()
+	_, address := c.DevNode()
 	c.registry = rogue.Must(client.New("http://"+address, client.Options{}))
 	b.Cleanup(c.registry.Close)
 
-	c.appendTo("trust.txt", c.run("trust"))
-	c.env = append(c.env, "DCANN_TRUST="+filepath.Join(c.dir, "trust.txt"))
 	c.startGate("http://"+address, gateStore)
 	c.startConnector(connectorStore)
 	return c
 }
 
 func (c *crowd) startGate(node, database string) {
-	port := testkit.Port(c.b)
+	port := testkit.Port(c.T)
 	endpoint := "http://localhost:" + port + "/"
-	c.run("key new --out vault.pem")
-	c.run("key new --out sign.pem")
-	c.provider = registry.ID(c.run("org create --rotation vault.pem --sign-key sign.pem --name Vault --role provider --endpoint " + endpoint))
-	c.accredit(c.provider)
+	c.provider = registry.ID(c.Register("vault", "--name Vault --role provider --endpoint %s", endpoint))
+	c.Run("prove %s", c.provider)
 
 	c.gate = &server{crowd: c, name: "gate", config: "gate.yaml", data: "gate", database: database}
-	c.gate.args = []string{"gate", "--config", c.gate.config, "--http", "127.0.0.1:" + port}
-	c.appendTo(c.gate.config, fmt.Sprintf("provider: %s\nsign-key: sign.pem\ntrust: trust.txt\nregistry: %s\ndata: gate\nstore: %q",
-		c.provider, node, database))
+	c.gate.process = c.NewServer("gate", "gate --config %s --http 127.0.0.1:%s", c.gate.config, port)
+	c.Save(c.gate.config, fmt.Sprintf("provider: %s\nsign-key: vault-sign.pem\ntrust: trust.txt\nregistry: %s\n"+
+		"data: gate\nstore: %q", c.provider, node, database))
 	c.gate.start()
 
 	record := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}}
-	c.retry(func() (err error) {
-		c.vault, err = vault.Discover(c.b.Context(), c.provider, record, c.transport)
+	c.Await(func() (err error) {
+		c.vault, err = vault.Discover(c.T.Context(), c.provider, record, c.transport)
 		return err
 	})
 }
 
 func (c *crowd) startConnector(database string) {
 	application := httptest.NewServer(http.HandlerFunc(c.takeWebhook))
-	c.b.Cleanup(application.Close)
+	c.T.Cleanup(application.Close)
 
-	port := testkit.Port(c.b)
-	api := testkit.Address(c.b)
+	port := testkit.Port(c.T)
+	api := testkit.Address(c.T)
 	c.public = "http://localhost:" + port
 	c.api = "http://" + api
-	c.run(fmt.Sprintf("connector init --dir shop --name Shop --url %s --scope purchases --redirect-uri %s --webhook %s",
-		c.public, callback, application.URL))
-	c.secret = strings.TrimSpace(c.read("shop/app.secret"))
+	c.Run("connector init --dir shop --name Shop --url %s --scope purchases --redirect-uri %s --webhook %s",
+		c.public, callback, application.URL)
+	c.secret = c.Read("shop/app.secret")
 
 	c.connector = &server{crowd: c, name: "connector", config: "shop/connector.yaml", data: "shop/data", database: database}
-	c.connector.args = []string{"connector", "--config", c.connector.config, "--http", "127.0.0.1:" + port, "--api", api}
-	c.accredit(registry.ID(regexp.MustCompile(`(?m)^company: (\S+)`).FindStringSubmatch(c.read(c.connector.config))[1]))
-	c.appendTo(c.connector.config, fmt.Sprintf("store: %q\noffers:\n"+
-		"  tea: {title: Tea, tags: [tea], scopes: [purchases], application: app, redirect-uri: %q}", database, callback))
+	c.connector.process = c.NewServer("connector", "connector --config %s --http 127.0.0.1:%s --api %s",
+		c.connector.config, port, api)
+	settings := c.Read(c.connector.config)
+	company := regexp.MustCompile(`(?m)^company: (\S+)`).FindStringSubmatch(settings)[1]
+	c.Accredit(company)
+	c.Run("prove %s", company)
+	c.Save(c.connector.config, fmt.Sprintf("%s\nstore: %q\noffers:\n"+
+		"  tea: {title: Tea, tags: [tea], scopes: [purchases], application: app, redirect-uri: %q}", settings, database, callback))
 	c.connector.start()
 
-	c.retry(func() error {
-		_, text, err := c.send(c.b.Context(), nil, "GET", c.public+grant.PathOffers, nil)
+	c.Await(func() error {
+		_, text, err := c.send(c.T.Context(), nil, "GET", c.public+grant.PathOffers, nil)
 		if err == nil {
 			c.offer, err = grant.ParseOffer(strings.TrimSpace(text))
 		}
@@ -138,72 +124,30 @@ func (c *crowd) startConnector(database string) {
 	})
 }
 
-func (c *crowd) accredit(id registry.ID) {
-	c.run("org status --accreditation-key registry/accreditation.pem --status active " + string(id))
-	c.run("prove " + string(id))
-}
-
-func (c *crowd) command(args ...string) *exec.Cmd {
-	return e2e.Command(c.dir, c.env, c.binary, args...)
-}
-
-// run runs a command whose words have no spaces, and returns its output.
-func (c *crowd) run(line string) string {
-	return strings.TrimSpace(proc.Output(c.b, c.command(strings.Fields(line)...)))
-}
-
-func (c *crowd) read(name string) string {
-	return string(rogue.Must(os.ReadFile(filepath.Join(c.dir, name))))
-}
-
-func (c *crowd) appendTo(name, line string) {
-	f := rogue.Must(os.OpenFile(filepath.Join(c.dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600))
-	_, err := fmt.Fprintln(f, line)
-	must(c.b, errors.Join(err, f.Close()))
-}
-
-// retry repeats a step of the set-up, which may have to wait for a proof.
-func (c *crowd) retry(try func() error) {
-	c.b.Helper()
-	testkit.Until(c.b, try)
-}
-
 // server is a process that can be stopped and started again.
 type server struct {
 	*crowd
 	name         string
-	args         []string
 	config, data string // below the crowd's directory
 	database     string // a URL, or empty for the embedded store
 
 	seeded    int64 // the bytes of all rows that were cloned
-	process   *proc.Process
+	process   *sitetest.Process
 	startTime time.Duration
 }
 
 func (s *server) start() {
-	ready := filepath.Join(s.b.TempDir(), "ready")
 	began := time.Now()
-	s.process = proc.Start(s.b, s.command(append(s.args, "--ready-file", ready)...))
-	must(s.b, s.process.Await(s.b.Context(), func() error {
-		_, err := os.Stat(ready)
-		return err
-	}))
+	s.process.StartReady()
 	s.startTime = time.Since(began)
-}
-
-func (s *server) stop() {
-	if s.process.Stop(syscall.SIGTERM) != 0 {
-		s.b.Fatal(s.process.Report())
-	}
 }
 
 // operator returns a subcommand of the server, such as its backup.
 func (s *server) operator(args ...string) *exec.Cmd {
-	return s.command(append(append([]string{s.name}, args...), "--config", s.config)...)
+	return s.CommandOf(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
 }
 
-func (s *server) file() string { return filepath.Join(s.dir, s.data, s.name+".db") }
+func (s *server) file() string { return filepath.Join(s.Dir, s.data, s.name+".db") }
 
 // counter returns a number from a file of the process in /proc, or 0 if the process has ended.
 func (s *server) counter(file, name string) int64 {
@@ -248,17 +192,17 @@ func (s *server) storeSize() (size int64) {
 		return s.fileState().size
 	}
 
-	conn := rogue.Must(pgx.Connect(s.b.Context(), s.database))
-	defer conn.Close(s.b.Context())
-	must(s.b, conn.QueryRow(s.b.Context(), "select pg_total_relation_size('dcann_gate_rows')").Scan(&size))
+	conn := rogue.Must(pgx.Connect(s.T.Context(), s.database))
+	defer conn.Close(s.T.Context())
+	s.Must(conn.QueryRow(s.T.Context(), "select pg_total_relation_size('dcann_gate_rows')").Scan(&size))
 	return size
 }
 
 // otherFiles returns the number and the disk space of the files in the data directory, without the store and the customers'
 // own files. It leaves out directories, whose number does not grow with the customers.
 func (s *server) otherFiles() (files int, size int64) {
-	data := filepath.Join(s.dir, s.data)
-	must(s.b, filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
+	data := filepath.Join(s.Dir, s.data)
+	s.Must(filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil || path == s.file():
 			return err

@@ -1,12 +1,23 @@
 //go:build e2e
 
-// Package programs checks the programs in scripts/ that people type: the local cluster, and the tools of the benchmarks.
+// Package programs checks the programs in scripts/ that people type: the local cluster and federation, and the tools of the
+// benchmarks.
 package programs
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
 func TestMain(m *testing.M) { e2e.Main(m) }
+
+// The script checks each of its steps.
+func TestFederationScript(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	port := testkit.BasePort(t, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
+	e2e.Run(t, "", []string{"DCANN=" + sitetest.Program(t), fmt.Sprint("PORT=", port)}, "scripts/federation.sh", "--once")
+}

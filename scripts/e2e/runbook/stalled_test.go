@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"sync"
@@ -14,7 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -43,16 +42,8 @@ func contextBeforeDeadline(t *testing.T) context.Context {
 // startFleet starts the founding members, each with a disk of its own.
 func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 	t.Helper()
-	dir := testkit.SocketDir(t)
-
-	f, err := fleet.New(ctx, fleet.Config{Binary: proc.Binary(t), Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	f := fleet.New(sitetest.NewPlain(t, sitetest.Program(t)), fleet.Config{Disks: true, Env: env})
 	t.Cleanup(func() {
-		if err := f.Close(); err != nil { // it thaws the disks before it waits for any process
-			t.Error(err)
-		}
 		for _, n := range f.VoterNodes() {
 			if text, err := os.ReadFile(n.LogFile()); err == nil && t.Failed() {
 				t.Logf("%s\n%s", n.Name, text)

@@ -57,10 +57,10 @@ func (n *Node) Restart(people *population.Population) (time.Duration, error) {
 		return 0, err
 	}
 
-	n.Process.Close()
+	n.Process.Kill()
 	began := time.Now()
-	err := n.Start()
-	return time.Since(began), err
+	n.Start()
+	return time.Since(began), nil
 }
 
 // Median returns the median of at least one value.

@@ -13,7 +13,7 @@ import (
 
 // clockFile says by how many seconds the wall clock of a node is wrong. Only a binary built with the tag
 // chaos reads it.
-func (n *Node) clockFile() string { return n.fleet.path(n.Name + ".clock") }
+func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") }
 
 // SetClock sets the node's wall clock wrong by this much, forward or, if negative, back. 0 sets it right. The
 // setting survives restarts.

@@ -129,10 +129,7 @@ func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) 
 // RunClone runs a second process under the name of the node, on a copy of its data and at an address of its
 // own, until it ends by itself or ctx is done. The node itself goes on.
 func (n *Node) RunClone(ctx context.Context, data string) (End, error) {
-	peer, http, err := n.fleet.wires.Addresses(elsewhere)
-	if err != nil {
-		return End{}, err
-	}
+	peer, http := n.fleet.wires.Addresses(elsewhere)
 	return n.runOnce(ctx, elsewhere, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
 }
 

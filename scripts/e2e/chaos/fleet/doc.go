@@ -17,6 +17,6 @@
 //
 // A clock can be wrong only in a binary that was built with the tag chaos (clock.go).
 //
-// Namespaces, interfaces and file systems have names unique to the run, and Close removes them. Start at New
+// Namespaces, interfaces and file systems have names unique to the run, and are removed when the test ends. Start at New
 // in fleet.go.
 package fleet

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 func TestMain(m *testing.M) {
@@ -50,17 +51,8 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 // TestCutDropsOnlyTrafficBetweenTwoNodes: a cut cable loses what one node sends to another, and nothing else.
 func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	t.Parallel()
-	testkit.NeedRoot(t)
-	n, err := newNamespaces(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := n.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-
+	sitetest.SkipIfShort(t)
+	n := newNamespaces(t, 2)
 	client, err := net.ListenPacket("udp4", n.subnet+".254:0")
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +91,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 // testDisk mounts a new disk image until the test ends.
 func testDisk(t *testing.T) *disk {
 	t.Helper()
+	sitetest.SkipIfShort(t)
 	testkit.NeedRoot(t)
 	dir := t.TempDir()
 	mount := filepath.Join(dir, "m")

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -26,14 +24,12 @@ const Voters = 3
 // elsewhere is the number of a place in the network that no node has. The nodes have the numbers below it.
 const elsewhere = Voters + 1
 
-// Config says what to run, and where.
+// Config says what the nodes get.
 type Config struct {
-	Binary string // the dcann to run
-	Dir    string // an empty directory with a short path, for everything
-	Wires  bool   // a network namespace for each node: needs root
-	Disks  bool   // a file system for each node: needs root
-	Env    []string
-	Log    *slog.Logger
+	Wires bool         // a network namespace for each node: needs root
+	Disks bool         // a file system for each node: needs root
+	Env   []string     // further variables of the nodes
+	Log   *slog.Logger // for nodes that end by themselves; may be nil
 
 	Init        []string // further arguments of dcann cluster init
 	MemoryBytes int64    // the limit of each node, or 0 for none: needs root
@@ -41,42 +37,32 @@ type Config struct {
 
 // Fleet is the nodes and the network between them. Its methods are safe for concurrent use.
 type Fleet struct {
+	site   *sitetest.Site
 	config Config
 	wires  Wires
 	nodes  []*Node
 	clocks bool // whether they can be set wrong
 	quit   chan struct{}
-	once   sync.Once
 	guards sync.WaitGroup // supervisors and copiers of logs
 }
 
-// New sets everything up, but starts no node. If it fails, it removes the network and the file systems that
-// it made.
-func New(ctx context.Context, c Config) (f *Fleet, err error) {
-	f = &Fleet{config: c, quit: make(chan struct{})}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.Close())
-		}
-	}()
+// New sets everything up at an empty site, but starts no node. All is removed when the test ends.
+func New(s *sitetest.Site, c Config) *Fleet {
+	s.T.Helper()
+	s.KeepLogs()
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	f := &Fleet{site: s, config: c, quit: make(chan struct{}), wires: NewWires(s, elsewhere+1, c.Wires)}
 
-	if f.clocks, err = builtForChaos(c.Binary); err != nil {
-		return f, err
-	}
-	f.wires, err = NewWires(elsewhere+1, c.Wires)
-	if err != nil {
-		f.wires = nil
-		return f, err
-	}
+	var err error
+	f.clocks, err = builtForChaos(s.Program)
+	s.Must(err)
 
 	args := []string{"cluster", "init", "--dir", f.InitDir(), "--country", string(Country), "--set", "shutdown-delay=0s"}
 	args = append(args, c.Init...)
 	for i := range Voters + 1 {
 		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
-		if n.Address, n.HTTP, err = f.wires.Addresses(i); err != nil {
-			return f, err
-		}
-		n.dir = f.path(n.Name)
+		n.Address, n.HTTP = f.wires.Addresses(i)
+		f.provision(n)
 		flag := "--node"
 		if n.Replica {
 			flag = "--replica"
@@ -84,38 +70,43 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 		args = append(args, flag, n.Name+"="+n.Address+","+n.HTTP)
 		f.nodes = append(f.nodes, n)
 	}
-	if _, err := f.Command(ctx, args...); err != nil {
-		return f, err
-	}
 
-	for _, n := range f.nodes {
-		if err := f.provision(n); err != nil {
-			return f, err
-		}
-	}
-	return f, nil
+	s.T.Cleanup(f.stop)
+	proc.Output(s.T, s.CommandOf(s.Program, args...))
+	return f
 }
 
 // provision gives a node its disk and its memory.
-func (f *Fleet) provision(n *Node) (err error) {
-	if err := os.MkdirAll(n.dir, 0o700); err != nil {
-		return err
-	}
+func (f *Fleet) provision(n *Node) {
+	s := f.site
+	n.dir = s.Path(n.Name)
+	s.Must(os.MkdirAll(n.dir, 0o700))
+
+	var err error
 	if f.config.Disks {
-		if n.disk, err = newDisk(n.dir, f.path(n.Name+".img"), diskSize); err != nil {
-			return err
-		}
+		n.disk, err = newDisk(n.dir, s.Path(n.Name+".img"), diskSize)
+		s.Must(err)
+		s.T.Cleanup(func() {
+			if err := n.disk.close(); err != nil {
+				s.T.Error(err)
+			}
+		})
+	}
+
+	// All clients have the same address, so the limits for one address are off.
+	n.site = s.With("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", LogBytes),
+		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
+	if f.clocks {
+		n.site = n.site.With("DCANN_CHAOS_CLOCK=" + n.clockFile())
 	}
 	if f.config.MemoryBytes > 0 {
-		n.memory, err = cgroup.New(f.config.MemoryBytes)
+		n.site, err = n.site.Limited(f.config.MemoryBytes)
+		s.Must(err)
 	}
-	return err
 }
 
 // InitDir returns the directory that dcann cluster init has written.
-func (f *Fleet) InitDir() string { return f.path("d") }
-
-func (f *Fleet) path(name string) string { return filepath.Join(f.config.Dir, name) }
+func (f *Fleet) InitDir() string { return f.site.Path("d") }
 
 // Nodes returns all nodes, the replica last.
 func (f *Fleet) Nodes() []*Node { return f.nodes }
@@ -137,9 +128,7 @@ func (f *Fleet) HasClocks() bool { return f.clocks }
 
 // Command runs dcann as an operator would, and returns its output.
 func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
-	c := exec.Command(f.config.Binary, args...)
-	c.Env = append(os.Environ(), f.config.Env...)
-	r, err := proc.Exec(ctx, c)
+	r, err := proc.Exec(ctx, f.site.CommandOf(f.site.Program, args...))
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
@@ -175,37 +164,21 @@ func (f *Fleet) Heal(ctx context.Context) error {
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// Close ends all nodes and removes the network and the file systems, whatever state they are in. Config.Dir
-// remains. Close may be called twice.
-func (f *Fleet) Close() (err error) {
-	f.once.Do(func() {
-		close(f.quit)
-		var errs []error
-		for _, n := range f.nodes {
-			if n.disk != nil {
-				errs = append(errs, n.disk.thaw())
-			}
-			n.Kill()
-		}
-		f.guards.Wait()
-
-		for _, n := range f.nodes {
-			if n.disk != nil {
-				errs = append(errs, n.disk.close())
-			}
-			if n.memory != nil {
-				errs = append(errs, n.memory.Close())
+// stop ends all nodes, whatever state they are in.
+func (f *Fleet) stop() {
+	close(f.quit)
+	for _, n := range f.nodes {
+		if n.disk != nil {
+			if err := n.disk.thaw(); err != nil { // a process that waits for a frozen disk cannot end
+				f.site.T.Error(err)
 			}
 		}
-		if f.wires != nil {
-			errs = append(errs, f.wires.Close())
-		}
-		err = errors.Join(errs...)
-	})
-	return err
+		n.Kill()
+	}
+	f.guards.Wait()
 }
 
-// sleep waits for d. It returns false as soon as the fleet is being closed.
+// sleep waits for d. It returns false as soon as the fleet is being stopped.
 func (f *Fleet) sleep(d time.Duration) bool {
 	select {
 	case <-f.quit:

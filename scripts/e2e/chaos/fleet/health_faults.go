@@ -65,7 +65,7 @@ func (n *Node) BlockPort() (undo func() error, _ error) {
 
 // RestartWith restarts the node with another content in a file of its settings. undo restarts it with the old one.
 func (n *Node) RestartWith(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
-	path := n.fleet.path(filepath.Join("d", n.Name, file))
+	path := n.fleet.site.Path(filepath.Join("d", n.Name, file))
 	old, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err

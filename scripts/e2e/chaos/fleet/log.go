@@ -13,7 +13,7 @@ const logPipeSize = 4 << 10
 
 // LogFile returns the file with everything that the node's processes have written to standard output and
 // error.
-func (n *Node) LogFile() string { return n.fleet.path(n.Name + ".log") }
+func (n *Node) LogFile() string { return n.fleet.site.LogFile(n.Name) }
 
 func (n *Node) openLog() (*os.File, error) {
 	return os.OpenFile(n.LogFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)

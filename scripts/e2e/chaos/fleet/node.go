@@ -13,17 +13,17 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // Node is one node: its disk, and its process while one runs.
 type Node struct {
 	fleet   *Fleet
 	number  int
-	dir     string        // where its disk is mounted; without a disk, a directory
-	disk    *disk         // nil without Config.Disks
-	memory  *cgroup.Group // nil without Config.MemoryBytes
+	dir     string         // where its disk is mounted; without a disk, a directory
+	disk    *disk          // nil without Config.Disks
+	site    *sitetest.Site // with the node's settings and memory limit
 	Name    string
 	Address string // where other nodes reach it
 	HTTP    string // where clients reach it
@@ -102,20 +102,8 @@ func (n *Node) spawn() error {
 // command returns a command that runs the node's program. place is the number of the node in whose network it
 // runs, usually this node's own. env overrides the settings that every process of the node gets.
 func (n *Node) command(place int, env ...string) *exec.Cmd {
-	argv := n.fleet.wires.Command(place, []string{n.fleet.config.Binary, "serve", "--config", n.ConfigFile()})
-	cmd := exec.Command(argv[0], argv[1:]...)
-	if n.memory != nil {
-		cmd = n.memory.Command(argv[0], argv[1:]...)
-	}
-
-	// All clients have the same address, so the limits for one address are off.
-	cmd.Env = append(os.Environ(), "DCANN_DATA="+n.DataDir(), fmt.Sprintf("DCANN_MIN_FREE=%d", MinFree), fmt.Sprintf("DCANN_LOG_BYTES=%d", LogBytes),
-		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
-	if n.fleet.clocks {
-		cmd.Env = append(cmd.Env, "DCANN_CHAOS_CLOCK="+n.clockFile())
-	}
-	cmd.Env = slices.Concat(cmd.Env, n.fleet.config.Env, n.Env, env)
-	return cmd
+	s := n.site.Under(n.fleet.wires.Prefix(place)...).With(slices.Concat(n.fleet.config.Env, n.Env, env)...)
+	return s.CommandOf(s.Program, "serve", "--config", n.ConfigFile())
 }
 
 // supervise waits for the end of a process, and starts the next one if the node is to go on.

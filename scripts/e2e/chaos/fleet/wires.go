@@ -9,20 +9,21 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 // Wires is the network between the nodes. Nodes are numbered from 0.
 type Wires interface {
 	// Addresses returns where a node listens for other nodes, and for clients.
-	Addresses(node int) (peer, http string, err error)
-	// Command returns what to run so that argv runs in the network of the node.
-	Command(node int, argv []string) []string
+	Addresses(node int) (peer, http string)
+	// Prefix returns the words before a command that runs in the network of the node.
+	Prefix(node int) []string
 	Cut(from, to int) error
 	Mend(from, to int) error
-	Close() error
 }
 
 // loopback is one network for all nodes, in which no cable can be cut. It lists the nodes' addresses, two for
@@ -30,26 +31,20 @@ type Wires interface {
 type loopback []string
 
 // newLoopback reserves the ports, so that a node finds its own free after a restart.
-func newLoopback(nodes int) (loopback, error) {
+func newLoopback(s *sitetest.Site, nodes int) loopback {
 	found := make(loopback, 2*nodes)
 	host := testkit.Loopback()
 	for i := range found {
-		var err error
-		if found[i], err = testkit.ReserveAddress(host); err != nil {
-			return nil, err
-		}
+		found[i] = s.AddressOn(host)
 	}
-	return found, nil
+	return found
 }
 
-func (l loopback) Addresses(node int) (string, string, error) {
-	return l[2*node], l[2*node+1], nil
-}
+func (l loopback) Addresses(node int) (string, string) { return l[2*node], l[2*node+1] }
 
-func (loopback) Command(_ int, argv []string) []string { return argv }
-func (loopback) Cut(int, int) error                    { return errors.New("loopback: nothing to cut") }
-func (loopback) Mend(int, int) error                   { return errors.New("loopback: nothing to mend") }
-func (loopback) Close() error                          { return nil }
+func (loopback) Prefix(int) []string { return nil }
+func (loopback) Cut(int, int) error  { return errors.New("loopback: nothing to cut") }
+func (loopback) Mend(int, int) error { return errors.New("loopback: nothing to mend") }
 
 // namespaces gives each node a network namespace. All are on one bridge, and so are the clients.
 type namespaces struct {
@@ -58,19 +53,26 @@ type namespaces struct {
 	nodes  int
 }
 
-func newNamespaces(nodes int) (*namespaces, error) {
+func newNamespaces(t testing.TB, nodes int) *namespaces {
+	testkit.NeedRoot(t)
 	n := &namespaces{prefix: fmt.Sprintf("dc%05x", rand.IntN(1<<20)), nodes: nodes}
 	taken, err := run("ip", "-o", "-4", "route", "show")
 	if err != nil {
-		return nil, err
+		t.Fatal(err)
 	}
 	for n.subnet == "" || strings.Contains(taken, n.subnet+".") {
 		n.subnet = fmt.Sprintf("10.%d.%d", 128+rand.IntN(127), rand.IntN(256))
 	}
+
+	t.Cleanup(func() {
+		if err := n.remove(); err != nil {
+			t.Error(err)
+		}
+	})
 	if err := n.build(); err != nil {
-		return nil, errors.Join(err, n.Close())
+		t.Fatal(err)
 	}
-	return n, nil
+	return n
 }
 
 func (n *namespaces) build() error {
@@ -103,14 +105,12 @@ func (n *namespaces) bridge() string    { return n.prefix + "br" }
 func (n *namespaces) name(i int) string { return fmt.Sprintf("%sn%d", n.prefix, i) }
 func (n *namespaces) ip(i int) string   { return fmt.Sprintf("%s.%d", n.subnet, i+1) }
 
-func (n *namespaces) Addresses(i int) (string, string, error) {
-	return n.ip(i) + ":7500", n.ip(i) + ":7400", nil
-}
+func (n *namespaces) Addresses(i int) (string, string) { return n.ip(i) + ":7500", n.ip(i) + ":7400" }
 
-// Command enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted,
+// Prefix enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted,
 // in a place where they cannot be unmounted.
-func (n *namespaces) Command(i int, argv []string) []string {
-	return append([]string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}, argv...)
+func (n *namespaces) Prefix(i int) []string {
+	return []string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}
 }
 
 // nowhere is an Ethernet address that no node has. The bridge sends a frame for it to all nodes, and all drop
@@ -127,8 +127,8 @@ func (n *namespaces) Mend(from, to int) error {
 	return err
 }
 
-// Close removes everything that was made. After a failure, that may not be all.
-func (n *namespaces) Close() error {
+// remove removes everything that was made. After a failure, that may not be all.
+func (n *namespaces) remove() error {
 	var errs []error
 	for i := range n.nodes {
 		if _, err := os.Stat("/run/netns/" + n.name(i)); err == nil {
@@ -148,10 +148,10 @@ func run(name string, args ...string) (string, error) {
 	return proc.Check(context.Background(), exec.Command(name, args...))
 }
 
-// NewWires returns a network for so many nodes: in namespaces, which takes root, or on loopback.
-func NewWires(nodes int, netns bool) (Wires, error) {
+// NewWires returns a network for so many nodes, until the test ends: in namespaces, which takes root, or on loopback.
+func NewWires(s *sitetest.Site, nodes int, netns bool) Wires {
 	if netns {
-		return newNamespaces(nodes)
+		return newNamespaces(s.T, nodes)
 	}
-	return newLoopback(nodes)
+	return newLoopback(s, nodes)
 }

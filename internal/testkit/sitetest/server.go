@@ -1,0 +1,129 @@
+package sitetest
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// A Process is a server at a site. It can be started again after it has ended, and is killed with the test.
+type Process struct {
+	*proc.Process // the latest run; nil before the first
+
+	Name string
+	Args []string // of the next run
+
+	site *Site
+}
+
+// NewServer describes a server, and does not start it. Unlike Start, it may be called by several goroutines at once.
+func (s *Site) NewServer(name, format string, args ...any) *Process {
+	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(format, args...)), site: s}
+}
+
+// Start runs a server under a name.
+func (s *Site) Start(name, format string, args ...any) {
+	s.T.Helper()
+	p := s.NewServer(name, format, args...)
+	p.Start()
+	s.Running[name] = p
+}
+
+// StopServer sends a signal to a server and waits until it has ended. It returns the line that starts it again.
+func (s *Site) StopServer(name string, signal syscall.Signal) (line string) {
+	s.T.Helper()
+	p := s.Running[name]
+	delete(s.Running, name)
+	if code := p.Stop(signal); signal == syscall.SIGTERM && code != 0 {
+		s.T.Fatalf("%s ended with exit code %d, want 0", name, code)
+	}
+	return strings.Join(p.Args, " ")
+}
+
+// Start runs the server, and does not wait for it.
+func (p *Process) Start() {
+	p.site.T.Helper()
+	p.start(p.Args)
+}
+
+func (p *Process) start(args []string) {
+	s := p.site
+	s.T.Helper()
+	cmd := s.CommandOf(s.Program, args...)
+	if !s.keepsLogs {
+		p.Process = proc.Start(s.T, cmd)
+		return
+	}
+
+	run, err := proc.LaunchWithLog(cmd, s.LogFile(p.Name))
+	s.Must(err)
+	s.T.Cleanup(run.Close)
+	p.Process = run
+}
+
+// StartReady runs the server, and returns its URL as soon as it has written its ready file. It polls at short and even
+// intervals, because benchmarks time a restart with it. It sets no time limit: a large store may take long to open.
+func (p *Process) StartReady() (url string) {
+	s := p.site
+	s.T.Helper()
+	file := s.Path(p.Name + ".ready")
+	s.Must(os.RemoveAll(file))
+	p.start(slices.Concat(p.Args, []string{"--ready-file", file}))
+
+	for {
+		var ready struct{ HTTP string }
+		if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &ready) == nil {
+			return ready.HTTP
+		}
+
+		select {
+		case <-p.Done():
+			s.T.Fatal(p.Report())
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+}
+
+// Shutdown stops the server as systemctl does. It must exit with 0.
+func (p *Process) Shutdown() {
+	p.site.T.Helper()
+	defer p.Close()
+	if code := p.Stop(syscall.SIGTERM); code != 0 {
+		p.site.T.Fatalf("%s ended with exit code %d after SIGTERM, want 0", p.Name, code)
+	}
+}
+
+// Kill ends the server with SIGKILL if it runs, and waits until it has ended.
+func (p *Process) Kill() {
+	if p.Process != nil {
+		p.Close()
+	}
+}
+
+// KeepLogs is for long runs, and comes before With and Under. All runs of a server then append to its LogFile, in place of
+// Process.Log, and a failed test leaves the site's directory behind.
+func (s *Site) KeepLogs() { s.keepsLogs = true }
+
+// LogFile returns the path of a log that KeepLogs keeps.
+func (s *Site) LogFile(name string) string { return s.Path(name + ".log") }
+
+// lastLines returns the end of each log. In CI, the files are gone with the machine.
+func (s *Site) lastLines() string {
+	var text strings.Builder
+	files, _ := filepath.Glob(s.LogFile("*"))
+	for _, file := range files {
+		log, _ := os.ReadFile(file)
+		lines := slices.Collect(strings.Lines(string(log)))
+		for _, line := range lines[max(0, len(lines)-3):] {
+			text.WriteString(filepath.Base(file) + ": " + line)
+		}
+	}
+	return text.String()
+}

@@ -1,0 +1,40 @@
+//go:build e2e && linux
+
+package aged
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
+)
+
+// job is one row of the table.
+type job struct {
+	name string
+	cost func(context.Context, *passport) (time.Duration, error) // the CPU time of doing the job once
+}
+
+// printRow lets the passports take turns. A first round fills the caches, and does not count.
+func (j job) printRow(ctx context.Context, passports []*passport, rounds int) error {
+	millis := make([][]float64, len(passports))
+	for round := range rounds + 1 {
+		for i, p := range passports {
+			cost, err := j.cost(ctx, p)
+			if err != nil {
+				return err
+			}
+			if round > 0 {
+				millis[i] = append(millis[i], cost.Seconds()*1000)
+			}
+		}
+	}
+
+	row := "| " + j.name + " |"
+	for _, costs := range millis {
+		row += fmt.Sprintf(" %.2f |", measure.Median(costs))
+	}
+	_, err := fmt.Printf("%s %.1f |\n", row, measure.Median(millis[len(millis)-1])/measure.Median(millis[0]))
+	return err
+}

@@ -1,0 +1,24 @@
+package measure
+
+import "log"
+
+const maxSeries = 5
+
+// UntilSteady repeats series until its cost stops rising, and returns the last cost. Processor time alone could hide a rise while
+// the machine gets faster. The bytes get more tolerance, because compactions are few and large.
+func UntilSteady(series func() (Cost, error)) (Cost, error) {
+	var previous Cost
+	for range maxSeries {
+		c, err := series()
+		if err != nil {
+			return Cost{}, err
+		}
+		if c.Processor <= previous.Processor*11/10 && c.TableBytes <= previous.TableBytes*5/4 {
+			return c, nil
+		}
+		previous = c
+	}
+
+	log.Printf("NO STEADY STATE: the cost still rises after %d series; use an idle machine, or more rounds", maxSeries)
+	return previous, nil
+}

@@ -1,0 +1,91 @@
+//go:build e2e && linux
+
+package traffic
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	// removals are so many that a pass rewrites every table of records, as it does in a living country.
+	removals = 3000
+
+	// The defaults of a node, from docs/reference/configuration.md.
+	scrubEvery     = time.Hour
+	eraseWithin    = 7 * 24 * time.Hour
+	bytesPerPeriod = 256 << 20
+	logBytes       = 256 << 20
+)
+
+// passInterval returns the time between two passes over the tables, with the default settings. A pass takes half of it.
+func passInterval(stateBytes int64) time.Duration {
+	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
+}
+
+// erasure reports what one pass writes, and its largest compaction. It has the node take the steps without their pauses, which
+// would last for hours.
+func (r *run) erasure() error {
+	stateBytes, err := r.node.StateBytes()
+	if err != nil {
+		return err
+	}
+	before, err := r.node.Usage()
+	if err != nil {
+		return err
+	}
+
+	if err := r.removeStrands(); err != nil {
+		return err
+	}
+	if err := r.scrubNow(); err != nil {
+		return err
+	}
+
+	after, err := r.node.Usage()
+	if err != nil {
+		return err
+	}
+	largest, err := r.node.Metric("dcann_scrub_largest_compaction_bytes")
+	if err != nil {
+		return err
+	}
+
+	state := float64(stateBytes) / megabyte
+	pass := float64(after.Written-before.Written) / megabyte
+	interval := passInterval(stateBytes)
+	logRate := 2 * logBytes / megabyte / scrubEvery.Seconds() // a full log, rewritten twice in a period
+	target := max(1, state/2/(24*time.Hour).Seconds())
+
+	report("what erasure writes on average", fmt.Sprintf("≤ %.1f MB/s", target),
+		fmt.Sprintf("%.2f MB/s", pass/interval.Seconds()+logRate),
+		fmt.Sprintf("a pass over %.0f MB writes %.0f MB in %.0f s of processor time, every %.0f h; at most %.2f MB/s for the Raft log",
+			state, pass, (after.Processor-before.Processor).Seconds(), interval.Hours(), logRate))
+	report("its largest compaction", "≤ 512 MB", fmt.Sprintf("%.0f MB", largest/megabyte), "bytes read")
+	return nil
+}
+
+// removeStrands removes strands all over the state.
+func (r *run) removeStrands() error {
+	count := min(removals, r.grown.Size/2)
+	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).Removal() })
+}
+
+// scrubNow returns when no erasure waits.
+func (r *run) scrubNow() error {
+	admin := adminrpc.Client{Server: "node", Address: "unix:" + r.node.Path("data/admin.sock")}
+	if err := admin.Call(context.Background(), http.MethodPost, wire.PathScrub, nil, nil); err != nil {
+		return err
+	}
+
+	age, err := r.node.Metric("dcann_erasure_oldest_pending_seconds")
+	if err == nil && age > 0 {
+		return fmt.Errorf("after the scrub, an erasure has waited for %.0f s: expected none", age)
+	}
+	return err
+}

@@ -1,0 +1,60 @@
+//go:build e2e && linux
+
+package traffic
+
+import (
+	"fmt"
+)
+
+// singleWrites reports the bytes that a node writes for one change. A node flushes every two minutes, and compacts after four
+// flushes. So the duration should be a multiple of eight minutes.
+func (r *run) singleWrites() error {
+	count := max(1, int(writeRate*duration.Seconds()))
+	if count > r.grown.Size {
+		return fmt.Errorf("%d grown passports are too few for this duration: raise -n, or lower -d", r.grown.Size)
+	}
+
+	c, err := r.node.CostOf(count, func() error {
+		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).Change() })
+	})
+	if err != nil {
+		return err
+	}
+
+	toLog := c.Each(c.LogBytes) / kilobyte
+	toTables := c.Each(c.TableBytes) / kilobyte
+	report(fmt.Sprintf("written for a single change, at %d a second", writeRate), "≤ 60 KB",
+		fmt.Sprintf("%.0f KB", toLog+toTables),
+		fmt.Sprintf("%.0f KB to the Raft log and %.0f to tables; %d changes", toLog, toTables, count))
+	return nil
+}
+
+// growth reports what a change adds to the state for good.
+func (r *run) growth() error {
+	before, err := r.compactedBytes()
+	if err != nil {
+		return err
+	}
+	r.node.Start()
+
+	count := r.grown.Size/9 + 1
+	if _, err := r.node.Write(count, func(i int) []byte { return r.grown.Passport(i).Change() }); err != nil {
+		return err
+	}
+	after, err := r.compactedBytes()
+	if err != nil {
+		return err
+	}
+
+	report("what a change adds to the state", "",
+		fmt.Sprintf("%.2f KB", (after-before)/float64(count)/kilobyte),
+		fmt.Sprintf("%d changes; from %.1f to %.1f MB, both fully compacted", count, before/megabyte, after/megabyte))
+	return nil
+}
+
+// compactedBytes stops the node, and returns the size of its state without old versions of rows.
+func (r *run) compactedBytes() (float64, error) {
+	r.node.Process.Shutdown()
+	result, err := r.node.Bench("store", "--data", r.node.Path("data"), "--compact")
+	return result.Bytes, err
+}

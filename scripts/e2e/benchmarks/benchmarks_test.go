@@ -1,0 +1,57 @@
+//go:build e2e && linux
+
+// Package benchmarks runs the benchmarks of scripts/bench/README.md that start real processes, so that their commands keep
+// working. At these sizes the figures mean nothing.
+package benchmarks
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/scripts/e2e"
+)
+
+func TestMain(m *testing.M) { e2e.Main(m) }
+
+const (
+	tiny    = ` -d 1 -r 1 -b "$DCANN" -k "$KEPT"`
+	goBench = `go test -tags e2e -run '^$' -benchtime 1x `
+)
+
+var benchmarks = []struct {
+	name, command string
+	last          string // a regular expression for its last figure
+}{
+	{"table", `scripts/bench.sh --table -s 100 -l 1 -c "$DCANN"` + tiny, `(?s)batch of 100 .*longest pause.*DID resolution`},
+	{"size", `scripts/bench.sh --size -n 1000 -s 100` + tiny, `\| restart, ms \| \d+ \| \d+ \|`},
+	{"traffic", `scripts/bench.sh --traffic -n 1000 -s 100 -c "$DCANN"` + tiny, `\| a restart after kill -9`},
+	{"aged", `scripts/bench.sh --aged -n 2` + tiny, `\| dcann strand remove, and add \| \d`},
+	{"distance", `scripts/bench.sh --table -s 100 -w 2` + tiny + ` distance`, `\| proving again with 64 strands`},
+	{"follow", `scripts/bench.sh --table -s 100 -w 2` + tiny + ` follow`, `\| 100 followers`},
+	{"resolver", goBench + `./scripts/e2e/countries -bench Resolver -passports 500 -round 1s`, `\d+ MiB at its peak`},
+	{"customers", goBench + `./scripts/e2e/programs -bench Customers -customers 40 -phase 1s`, `(?s)PostgreSQL.*gate has started`},
+	{"full check", `DCANN_BENCH_PASSPORTS=1000 ` + goBench + `./scripts/bench/steady -bench FullCheck`, `p99-during-ms`},
+	{"auditor crash", goBench + `./scripts/bench/steady -bench AuditorCrash -short`, `verified-lookups`},
+	{"coalition", `scripts/coalition.sh 4 80`, `MiB`},
+}
+
+// The benchmarks run one after the other, because some have real deadlines. Those of bench.sh share their registries.
+func TestBenchmarksRun(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	testkit.NeedRoot(t)
+	env := []string{"DCANN=" + sitetest.Program(t), "KEPT=" + testkit.SocketDir(t)}
+
+	for _, b := range benchmarks {
+		t.Run(b.name, func(t *testing.T) {
+			// The user's own commands wait for their proofs.
+			out := proc.Output(t, e2e.Command("", env, "env", "-u", "DCANN_PROOF_WAIT", "bash", "-c", b.command))
+			t.Log(out)
+			if !regexp.MustCompile(b.last).MatchString(out) {
+				t.Errorf("the output does not match %s", b.last)
+			}
+		})
+	}
+}

@@ -1,0 +1,82 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// busyScene has no unhealthy node. The nodes take all writes that they can, beside two busy loops for each processor.
+const busyScene = "busy"
+
+const needlessHandover history.Fault = "handover without a health fault"
+
+// playBusy expects that no leader gives up for its fitness.
+func (t *trial) playBusy(ctx context.Context) error {
+	before, err := t.handovers(ctx)
+	if err != nil {
+		return err
+	}
+
+	busy, stop := context.WithCancel(ctx)
+	var work sync.WaitGroup
+	defer work.Wait()
+	defer stop()
+	for range 2 * runtime.NumCPU() {
+		work.Go(func() { _, _ = proc.Exec(busy, exec.Command("sh", "-c", "while :; do :; done")) })
+	}
+	work.Go(func() {
+		for busy.Err() == nil { // an election can end the command, which then goes on where it was
+			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
+				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
+			t.log.Info("fill", "output", out)
+		}
+	})
+
+	if err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
+		ids, err := os.Stat(t.filled())
+		return err == nil && ids.Size() > 0
+	})); err != nil {
+		return err
+	}
+
+	for end := time.Now().Add(t.hold); time.Now().Before(end); {
+		time.Sleep(500 * time.Millisecond) // often, since a node counts anew after it has received a state
+		now, err := t.handovers(ctx)
+		if err != nil {
+			return err
+		}
+		for name := range now {
+			if now[name] > before[name] {
+				t.court.add(history.Violation{Kind: needlessHandover, Detail: name + " was only busy: see its log"})
+			}
+		}
+		before = now
+	}
+	return nil
+}
+
+// filled is the list of the passports that busyScene has made.
+func (t *trial) filled() string { return t.site.Path("filled.txt") }
+
+// handovers returns how often each voter has given up leading for its fitness.
+func (t *trial) handovers(ctx context.Context) (map[string]float64, error) {
+	counts := map[string]float64{}
+	return counts, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
+		for _, n := range t.fleet.VoterNodes() {
+			if counts[n.Name], err = n.Metric(ctx, "dcann_fitness_handovers_total"); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,114 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+)
+
+// court judges each passport when no more calls are made about it, and keeps the violations. take, add, found
+// and acknowledged are safe for concurrent use.
+type court struct {
+	first func() // called at the first violation, once
+	log   *slog.Logger
+	docks chan *history.Subject
+	ended chan struct{}
+
+	mu         sync.Mutex
+	subjects   []*history.Subject
+	ledger     history.Ledger
+	violations []history.Violation
+	guilty     map[*history.Subject]bool
+	undecided  int
+}
+
+// judgePatience is how long the judgement of one passport may take. Most take less than a millisecond.
+const judgePatience = 10 * time.Second
+
+func newCourt(log *slog.Logger, first func()) *court {
+	c := &court{first: sync.OnceFunc(first), log: log, docks: make(chan *history.Subject, 4096), ended: make(chan struct{}), guilty: map[*history.Subject]bool{}}
+	go func() {
+		defer close(c.ended)
+		for s := range c.docks {
+			c.judge(s)
+		}
+	}()
+	return c
+}
+
+// take hands over a subject about which no more calls are made.
+func (c *court) take(s *history.Subject) { c.docks <- s }
+
+// adjourn waits until all subjects are judged. take must not be called after it.
+func (c *court) adjourn() {
+	close(c.docks)
+	<-c.ended
+}
+
+func (c *court) judge(s *history.Subject) {
+	v := history.Judge(s, judgePatience)
+
+	c.mu.Lock()
+	c.subjects = append(c.subjects, s)
+	found := append(v.Violations, c.ledger.Enter(s)...)
+	if v.Undecided {
+		c.undecided++
+	}
+	if len(found) > 0 {
+		c.guilty[s] = true
+	}
+	c.mu.Unlock()
+
+	for _, f := range found {
+		c.add(f)
+	}
+}
+
+// add records a violation.
+func (c *court) add(v history.Violation) {
+	c.log.Error("violation", "kind", v.Kind, "id", v.ID, "detail", v.Detail)
+	c.mu.Lock()
+	c.violations = append(c.violations, v)
+	c.mu.Unlock()
+	c.first()
+}
+
+// judgeAgain judges all subjects once more, after calls were added to them.
+func (c *court) judgeAgain() {
+	c.mu.Lock()
+	subjects := c.subjects
+	c.subjects = nil
+	c.undecided = 0
+	c.mu.Unlock()
+
+	for _, s := range subjects {
+		if c.guilty[s] { // its violations are recorded already
+			c.mu.Lock()
+			c.subjects = append(c.subjects, s)
+			c.mu.Unlock()
+			continue
+		}
+		c.judge(s)
+	}
+}
+
+func (c *court) found() (violations []history.Violation, subjects, undecided int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.violations, len(c.subjects), c.undecided
+}
+
+// acknowledged returns how many operations were acknowledged. It counts each operation once.
+func (c *court) acknowledged() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := 0
+	for _, s := range c.subjects {
+		n += len(s.Acked())
+	}
+	return n
+}

@@ -1,0 +1,163 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
+)
+
+// This file plays -sick: one lasting fault after the other. An unhealthy node must stop only itself, so the fault is healed
+// only after the registry has acknowledged a write and proved it. The pauses depend on the machine: they are printed,
+// and not judged.
+
+// unhealthyPatience only ends a hang.
+const unhealthyPatience = 2 * time.Minute
+
+// scene is a health fault of the leader or of a follower, or the scene named busyScene.
+type scene struct {
+	name string
+	nemesis.HealthFault
+	leader bool
+}
+
+// parseScenes reads the value of -sick.
+func parseScenes(list string) (chosen []scene, _ error) {
+	var all []scene
+	for _, s := range nemesis.HealthFaults {
+		all = append(all, scene{s.Name + "/leader", s, true}, scene{s.Name + "/follower", s, false})
+	}
+	all = append(all, scene{name: busyScene, leader: true})
+	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		named := slices.DeleteFunc(slices.Clone(all), func(s scene) bool { return name != "all" && name != s.name && name != s.Name })
+		if len(named) == 0 {
+			return nil, fmt.Errorf("-sick %q: expected all, %s, or some of %s", name, busyScene, healthFaultNames())
+		}
+		chosen = append(chosen, named...)
+	}
+	return chosen, nil
+}
+
+func healthFaultNames() string {
+	var names []string
+	for _, s := range nemesis.HealthFaults {
+		names = append(names, s.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// playScenes plays until ctx is done. Its error is one of the harness.
+func (t *trial) playScenes(ctx context.Context) error {
+	const row = "%-26s %16v %16v\n"
+	fmt.Fprintf(t.out, row, "longest pause with", "of writes", "of proofs")
+	for _, s := range t.scenes {
+		p, err := t.play(ctx, s)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		fmt.Fprintf(t.out, row, s.name, p.writes.longest.Round(100*time.Millisecond), p.proofs.longest.Round(100*time.Millisecond))
+
+		well, cancel := context.WithTimeout(ctx, unhealthyPatience)
+		t.blame(ctx, "after "+s.name, t.fleet.Well(well))
+		cancel()
+	}
+	return nil
+}
+
+// blame records err as a violation, unless it is nil or the run is over.
+func (t *trial) blame(ctx context.Context, when string, err error) {
+	if err != nil && ctx.Err() == nil {
+		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: when + ": " + err.Error()})
+	}
+}
+
+func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
+	patient, err := t.patient(ctx, s.leader)
+	if err != nil {
+		return nil, err
+	}
+	p, err := t.pausesAt(ctx, patient.Node)
+	if err != nil {
+		return nil, err
+	}
+
+	measuring, stop := context.WithCancel(ctx)
+	var work sync.WaitGroup
+	work.Go(func() { p.run(measuring) })
+	defer work.Wait()
+	defer stop()
+
+	t.log.Info("scene", "name", s.name, "node", patient.Name)
+	if s.name == busyScene {
+		return p, t.playBusy(ctx)
+	}
+	heal, err := s.Begin(ctx, patient)
+	if err != nil {
+		return nil, err
+	}
+	t.blame(ctx, s.name+" at "+patient.Name, t.goesOn(ctx, s, patient.Node, p))
+	stop()
+	t.log.Info("healed", "node", patient.Name)
+	return p, heal()
+}
+
+// goesOn returns nil if another node leads, and the registry writes and proves after the health fault has lasted for -hold.
+func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
+	timeutil.Sleep(ctx, t.hold)
+	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a fit node leads", func() bool {
+		leader, _ := t.fleet.Leader(ctx)
+		return s.MayLead || leader != nil && leader != unhealthy
+	}))
+	if err != nil {
+		return err
+	}
+	since := time.Now()
+	return testkit.Poll(ctx, unhealthyPatience, func() error { return p.servedSince(since) })
+}
+
+func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Patient, error) {
+	p := nemesis.Patient{Fleet: t.fleet, Leads: leads}
+	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a leader", func() bool {
+		p.Node, _ = t.fleet.Leader(ctx)
+		return p.Node != nil
+	}))
+	voters := t.fleet.VoterNodes()
+	p.Peer = voters[(slices.Index(voters, p.Node)+1)%len(voters)]
+	if !leads {
+		p.Node, p.Peer = p.Peer, p.Node
+	}
+	return p, err
+}
+
+// pausesAt returns a client that knows all voters, and begins with first.
+func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err error) {
+	urls := first.URL()
+	for _, n := range t.fleet.VoterNodes() {
+		if n != first {
+			urls += "," + n.URL()
+		}
+	}
+
+	p = new(pauses)
+	if p.client, err = client.New(urls, client.Options{Transport: direct.Transport}); err != nil {
+		return nil, err
+	}
+	return p, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
+		p.trust, err = trustOf(ctx, p.client)
+		return err
+	})
+}

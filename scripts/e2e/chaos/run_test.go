@@ -1,0 +1,235 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/jsonlog"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	"github.com/dcann/dcann/scripts/e2e/chaos/load"
+	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
+)
+
+// How long the registry may take to be healthy when nothing is broken.
+const (
+	startPatience = time.Minute
+	endPatience   = time.Minute
+)
+
+// options describe a run.
+type options struct {
+	netns bool     // each node has a network namespace and a file system
+	env   []string // of the nodes
+	rate  float64  // calls of all clients a second
+
+	duration  time.Duration
+	kinds     []nemesis.Kind // nil: all that are possible
+	minFaults int            // of each kind
+
+	scenes []scene // in place of random faults
+	hold   time.Duration
+}
+
+// trial is one run.
+type trial struct {
+	options
+	site    *sitetest.Site
+	out     io.Writer    // the test's output
+	log     *slog.Logger // what happened when, in chaos.log
+	fleet   *fleet.Fleet
+	court   *court
+	load    *load.Load
+	nemesis *nemesis.Nemesis
+
+	began       time.Time
+	lasted      time.Duration // how long faults were injected
+	watched     watched
+	checkpoints checkpoints
+}
+
+// play does one run, and prints its summary. It fails the test only if the harness fails: the court has the violations.
+func play(test *testing.T, o options) *trial {
+	s := sitetest.NewPlain(test, sitetest.Program(test, "chaos"))
+	log, err := os.Create(s.LogFile("chaos"))
+	s.Must(err)
+	test.Cleanup(func() { log.Close() })
+	test.Logf("seed %d, in %s", *seed, s.Dir)
+
+	t := &trial{options: o, site: s, out: test.Output(), log: slog.New(slog.NewTextHandler(log, nil))}
+	t.fleet = fleet.New(s, fleet.Config{Wires: o.netns, Disks: o.netns, Env: o.env, Log: t.log,
+		Init: []string{"--set", "log-format=json"}})
+
+	ctx := test.Context()
+	s.Must(t.found(ctx))
+	err = t.torment(ctx)
+	if err == nil {
+		err = t.inspect(ctx)
+	}
+	s.Must(errors.Join(err, t.report(), t.court.keep(s.Dir)))
+	return t
+}
+
+// found starts all nodes and makes the replica a member, with the operator's own command.
+func (t *trial) found(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	defer cancel()
+	for _, n := range t.fleet.Nodes() {
+		if err := n.Start(); err != nil {
+			return err
+		}
+	}
+
+	for {
+		if leader, _ := t.fleet.Leader(ctx); leader != nil {
+			break
+		}
+		if !timeutil.Sleep(ctx, 50*time.Millisecond) {
+			return errors.New("the registry does not start: nobody leads")
+		}
+	}
+
+	r := t.fleet.Replica()
+	if _, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "join", "--replica", r.Name+"="+r.Address); err != nil {
+		return err
+	}
+	return t.fleet.Well(ctx)
+}
+
+// torment runs the clients and injects faults for the duration. Then it repairs everything, and lets the
+// clients go on until the registry is healthy.
+func (t *trial) torment(ctx context.Context) error {
+	stop, enough := context.WithCancel(ctx)
+	defer enough()
+	t.court = newCourt(t.log, func() {
+		if !*goOn {
+			enough()
+		}
+	})
+	var nodes []load.Node
+	for _, n := range t.fleet.Nodes() {
+		nodes = append(nodes, load.Node{Name: n.Name, URL: n.URL()})
+	}
+	t.began = time.Now()
+	t.load = load.New(load.Config{Country: fleet.Country, Nodes: nodes, Desks: *desks, Rate: t.rate, Seed: *seed, Start: t.began,
+		Done: t.court.take, Violation: t.court.add})
+	t.nemesis = nemesis.New(nemesis.Config{Fleet: t.fleet, Seed: *seed, Kinds: t.kinds, Log: t.log, Violation: t.court.add,
+		Acknowledged: func() int { return t.load.Counts().Acknowledged }})
+
+	working, rest := context.WithCancel(context.WithoutCancel(ctx))
+	defer rest()
+	var all sync.WaitGroup
+	var loadErr error
+	all.Go(func() { loadErr = t.load.Run(working) })
+	all.Go(func() { t.watch(working) })
+	for _, n := range t.fleet.Nodes() {
+		all.Go(func() { t.checkpoints.collect(working, n.URL()) })
+	}
+	err := t.strike(stop)
+	t.lasted = time.Since(t.began)
+	if err == nil {
+		err = t.fleet.Heal(context.WithoutCancel(ctx))
+	}
+	found, _, _ := t.court.found()
+	waited := !*goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
+	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
+		well, cancel := context.WithTimeout(ctx, endPatience)
+		t.blame(ctx, fmt.Sprintf("%v after everything was repaired", endPatience), t.fleet.Well(well))
+		cancel()
+	}
+	rest()
+	all.Wait()
+	t.court.adjourn()
+	return errors.Join(err, loadErr, ctx.Err())
+}
+
+// strike plays the scenes of -sick, or else injects faults for the duration.
+func (t *trial) strike(ctx context.Context) error {
+	if t.scenes != nil {
+		return t.playScenes(ctx)
+	}
+	ctx, done := context.WithTimeout(ctx, t.duration+overtime)
+	var counting sync.WaitGroup
+	defer counting.Wait()
+	defer done()
+	counting.Go(func() { t.awaitEnoughFaults(ctx); done() })
+	return t.nemesis.Run(ctx)
+}
+
+// overtime is how much longer than its duration a run may take, to have every kind of fault.
+const overtime = 3 * time.Minute
+
+// awaitEnoughFaults returns when the duration is over and every kind of fault has struck often enough.
+func (t *trial) awaitEnoughFaults(ctx context.Context) {
+	for wait := t.duration; ; wait = 100 * time.Millisecond {
+		if !timeutil.Sleep(ctx, wait) {
+			return
+		}
+		t.nemesis.Finish(t.minFaults)
+		done := t.nemesis.Done()
+		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
+			return
+		}
+	}
+}
+
+// inspect compares the nodes with each other, and with what they acknowledged. By then, clients and faults
+// have ended.
+func (t *trial) inspect(ctx context.Context) error {
+	out, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
+	t.log.Info("check", "output", out)
+	if err != nil {
+		t.court.add(history.Violation{Kind: history.Differ, Detail: err.Error()})
+	} else if !strings.Contains(out, fmt.Sprintf("of %d nodes", len(t.fleet.Nodes()))) {
+		t.court.add(history.Violation{Kind: history.Differ, Detail: "not all nodes were compared: " + out})
+	}
+
+	if err := t.load.Audit(ctx, t.court.subjects); err != nil {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: err.Error()})
+	}
+	if err := t.inspectLog(ctx); err != nil && ctx.Err() == nil {
+		t.court.add(history.Violation{Kind: history.WrongLog, Detail: err.Error()})
+	}
+
+	t.court.judgeAgain()
+	for _, n := range t.fleet.Nodes() {
+		if line := crash(n.LogFile()); line != "" {
+			t.court.add(history.Violation{Kind: history.Crashed, Detail: n.Name + ": " + line})
+		}
+	}
+	return t.inspectLogFormat()
+}
+
+// inspectLogFormat checks that one pipeline could read what all nodes have logged, including their reasons to exit.
+func (t *trial) inspectLogFormat() error {
+	var logs strings.Builder
+	for _, n := range t.fleet.Nodes() {
+		text, err := os.ReadFile(n.LogFile())
+		if err != nil {
+			return err
+		}
+		logs.Write(text[:bytes.LastIndexByte(text, '\n')+1]) // the node still runs, so its last line may be incomplete
+	}
+
+	if err := jsonlog.Check(logs.String()); err != nil {
+		t.court.add(history.Violation{Kind: history.UnreadableLog, Detail: err.Error()})
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+//go:build e2e && linux
+
+package countries
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// coldBatches prints the medians of the time and the processor time of a cold batch, and of the time without verification.
+func coldBatches(n *network, passports, rounds int) {
+	ids := n.tenCountries(min(passports, wire.MaxResolve))
+	took := make([]float64, rounds)
+	used := make([]float64, rounds)
+	unverified := make([]float64, rounds)
+	for i := range rounds {
+		took[i], used[i] = n.coldBatch(ids)
+		unverified[i] = n.unverifiedBatches(ids)
+	}
+	fmt.Printf("| a cold batch of %d at a resolver in front of ten countries |  | %.2f s | "+
+		"%.2f s of processor time, with the nodes'; %.2f s from the warm nodes, unverified |\n",
+		len(ids), median(took), median(used), median(unverified))
+}
+
+// unverifiedBatches asks each country's node for its own passports, without proofs. It returns the seconds until all have answered.
+func (n *network) unverifiedBatches(ids []registry.ID) float64 {
+	byCountry := make(map[registry.Country][]registry.ID)
+	for _, id := range ids {
+		byCountry[id.Country()] = append(byCountry[id.Country()], id)
+	}
+
+	began := time.Now()
+	n.Parallel(len(n.countries), func(i int) {
+		c := n.countries[i]
+		n.batch(c.nodes[0], byCountry[c.code])
+	})
+	return time.Since(began).Seconds()
+}
+
+// coldBatch starts the resolver again with an empty directory, and sends it a batch. It returns the time until the
+// answer has ended, and the processor time of all servers, in seconds.
+func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
+	n.resolver.Kill()
+	n.Must(os.RemoveAll(n.Path("resolver")))
+	n.resolver.Start()
+	n.shows(n.countries[0].vault.id, n.countries[0].vault.url)
+	before := n.processorTime()
+	return n.batch(n.resolver, ids).Seconds(), (n.processorTime() - before).Seconds()
+}
+
+// processorTime returns what all servers have used since they started.
+func (n *network) processorTime() (sum time.Duration) {
+	for _, p := range n.processes {
+		used, err := p.CPUTime()
+		n.Must(err)
+		sum += used
+	}
+	return sum
+}

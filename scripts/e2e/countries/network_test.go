@@ -1,0 +1,177 @@
+//go:build e2e && linux
+
+package countries
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/probe"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// network is the directory, the cables and the processes of a run. Each process has a place of its own in the
+// wires.
+type network struct {
+	*sitetest.Drill
+
+	servers   *sitetest.Site // the drill's, without the variables of its commands
+	wires     fleet.Wires
+	processes []*process
+	countries []*country
+	resolver  *process
+	follower  *process // a second resolver; nil in the benchmarks
+	decisions int      // of the board, after the first
+}
+
+type country struct {
+	code   registry.Country
+	nodes  []*process
+	client *client.Client
+	vault  vault
+}
+
+type process struct {
+	*sitetest.Process
+	place         int // in the wires; the gate has none
+	peer, address string
+}
+
+func (p *process) url() string { return "http://" + p.address }
+
+// places are enough for ten nodes, four cosigners and two resolvers.
+const places = 16
+
+// withNetwork runs play as a drill, in namespaces or on loopback.
+func withNetwork(t testing.TB, netns bool, play func(*network)) {
+	t.Helper()
+	sitetest.Play(t, sitetest.Program(t), func(d *sitetest.Drill) {
+		n := &network{Drill: d, wires: fleet.NewWires(d.Site, places, netns), servers: d.With()}
+		n.servers.Env = nil
+		d.Env = []string{"DCANN_WALLET=wallet"}
+		play(n)
+	})
+}
+
+// until repeats try until it succeeds.
+func (n *network) until(what string, try func() error) {
+	if err := testkit.Poll(n.Ctx, 3*time.Minute, try); err != nil {
+		n.Must(fmt.Errorf("%s: %w", what, err))
+	}
+}
+
+const follow = " --zone zone --zone-root zone/1.root.json"
+
+// add gives a process its place. The command ends in the flag for its address.
+func (n *network) add(name, format string, args ...any) *process {
+	p := &process{place: len(n.processes)}
+	p.peer, p.address = n.wires.Addresses(p.place)
+	p.Process = n.servers.Under(n.wires.Prefix(p.place)...).NewServer(name, "%s %s"+follow, fmt.Sprintf(format, args...), p.address)
+	n.processes = append(n.processes, p)
+	return p
+}
+
+// cosigner adds a witness or an auditor, and returns KEY@URL.
+func (n *network) cosigner(command, owner string) string {
+	n.Run("key new --out %s.pem", owner)
+	key := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", owner)
+	return n.Run("witness key %s", key) + "@" + n.add(owner+"-"+command, "%s --data %s-cosigner %s --http", command,
+		owner, key).url()
+}
+
+// addCountry founds the next country. It is started with the zone.
+func (n *network) addCountry(nodes int) *country {
+	c := &country{code: registry.Country([]byte{'x', 'a' + byte(len(n.countries))})}
+	var members string
+	var urls []string
+	for i := range nodes {
+		p := n.add(fmt.Sprint(c.code, i), "serve --config %s/n%d/node.yaml --min-free 32MiB --creations-per-hour=-1 --http",
+			c.code, i)
+		c.nodes = append(c.nodes, p)
+		urls = append(urls, p.url())
+		members += fmt.Sprintf(" --node n%d=%s,%s", i, p.peer, p.address)
+	}
+	n.Run("cluster init --dir %s --country %[1]s --log-host %[1]s.example "+
+		"--recovery-window 2s --per-hour 1000 --per-day 1000 --set shutdown-delay=0s%s", c.code, members)
+
+	var err error
+	c.client, err = client.New(strings.Join(urls, ","), clientOptions)
+	n.Must(err)
+	n.countries = append(n.countries, c)
+	return c
+}
+
+// begin has a board admit all countries, and starts all processes. The arguments are further flags: for a
+// country's entry, for the zone, and for the resolver.
+func (n *network) begin(entry func(*country) string, zone, resolver string) {
+	for _, c := range n.countries {
+		text := n.Run("zone entry --cluster %s --operator %[1]s --contact %[1]s %s", c.code, entry(c))
+		n.Must(os.WriteFile(n.Path(string(c.code)+".json"), []byte(text), 0o600))
+		zone += fmt.Sprintf(" --country %s.json", c.code)
+	}
+
+	for _, key := range []string{"anna", "ben", "online"} {
+		n.Run("key new --out %s.pem", key)
+	}
+	n.Run("zone init --test --member anna=anna.pem --member ben=ben.pem --threshold 2 --online-key online.pem "+
+		"--reason founders --decision 1 --out first.json %s", zone)
+	n.Run("zone sign --key anna.pem first.json")
+	n.Run("zone sign --key ben.pem first.json")
+	n.Run("zone publish --dir zone --key online.pem first.json")
+
+	n.resolver = n.addResolver("resolver", resolver)
+	for _, p := range n.processes {
+		p.Start()
+	}
+	n.Parallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
+}
+
+// addResolver adds a resolver with further flags. Its directory has its name.
+func (n *network) addResolver(name, flags string) *process {
+	return n.add(name, "resolver --data %s --min-free 32MiB --misses-per-second=-1 %s --listen", name, flags)
+}
+
+// decide has the board change the zone. The arguments are flags of dcann zone propose.
+func (n *network) decide(format string, args ...any) {
+	n.decisions++
+	file := fmt.Sprintf("decision-%d.json", n.decisions)
+	n.Run("zone propose --dir zone --reason routine --decision %s --out %[1]s %s", file, fmt.Sprintf(format, args...))
+	for _, member := range []string{"anna", "ben"} {
+		n.Run("zone sign --dir zone --zone-root zone/1.root.json --key %s.pem %s", member, file)
+	}
+	n.Run("zone publish --dir zone --key online.pem %s", file)
+}
+
+// direct uses no proxy.
+var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}}
+
+var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
+
+// get returns an answer with its body.
+func get(url string) (*http.Response, []byte, error) { return probe.Read(direct.Get(url)) }
+
+// shows waits until each resolver's answer for a record has all of these texts.
+func (n *network) shows(id registry.ID, texts ...string) {
+	for _, resolver := range n.resolvers() {
+		n.until(fmt.Sprintf("the %s shows %s with %q", resolver.Name, id, texts), func() error {
+			_, body, err := get(resolver.url() + wire.RecordPath(id) + "?consistency=linearizable")
+			if slices.ContainsFunc(texts, func(text string) bool { return !bytes.Contains(body, []byte(text)) }) {
+				return cmp.Or(err, errors.New(string(body)))
+			}
+			return nil
+		})
+	}
+}

@@ -1,0 +1,28 @@
+//go:build e2e && mutants && linux
+
+package custody
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/apps/storage/storagetest"
+)
+
+// TestSeededBugsAreCaught tests the harness: it must fail on each mutant, for the mutant's reason.
+func TestSeededBugsAreCaught(t *testing.T) {
+	announceSeed(t)
+	bucket := storagetest.S3(t)
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			r := newRun(t, build(t, overlay(t, m.patch())), bucket)
+			switch failed := r.play(m.scenes); {
+			case failed == nil:
+				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
+			case failed.reason != m.reason:
+				t.Fatalf("%s\nexpected another failure: %s", r.report(failed), m.reason)
+			default:
+				t.Logf("the run fails as it must: %v", failed)
+			}
+		})
+	}
+}

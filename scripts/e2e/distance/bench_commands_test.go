@@ -1,0 +1,89 @@
+//go:build e2e && linux
+
+package distance_test
+
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/scripts/e2e/distance"
+)
+
+const dataClass = "PurchasesAndSpendingHabit"
+
+// commands times two commands of each program by turns. Each has a wallet directory in which it has run before.
+func (b *bench) commands() {
+	ids := b.country.Fill(b.batchSize(), 2)
+	holders := []*distance.Site{b.Site("holder"), b.Site("other-holder")}
+	holders[1].Program = b.otherProgram()
+
+	b.SetLines(distance.Line{}) // the set-up is not measured
+	provider := b.country.StartGate(b.Site("vault"))
+	shop := b.registerShop()
+	for _, holder := range holders {
+		b.asHolder(holder, "wallet init --sheet %s.sheet", holder.Name())
+		b.asHolder(holder, "vault add purchases --allow-private --class %s --provider %s", dataClass, provider.ID)
+		b.asHolder(holder, "grant approve --yes --allow-private %s", b.request(shop))
+		holder.Run("resolve %s"+distance.ZoneFlags, ids[0])
+	}
+	b.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+
+	resolve := func(holder *distance.Site) float64 {
+		return seconds(func() { holder.Run("resolve %s"+distance.ZoneFlags, ids[1]) })
+	}
+	roundTrips := func(holder *distance.Site) float64 {
+		holder.SetLines(distance.Line{})
+		near := resolve(holder)
+		holder.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+		return (resolve(holder) - near) / distance.RoundTrip.Seconds()
+	}
+	approve := func(holder *distance.Site) float64 {
+		link := b.request(shop)
+		return seconds(func() { b.asHolder(holder, "grant approve --yes --allow-private %s", link) })
+	}
+
+	b.country.AwaitPublication()
+	idle, otherIdle := b.byTurns(holders, roundTrips)
+
+	stop := b.country.KeepBusy(distance.WriteRate)
+	defer stop()
+	busy, otherBusy := b.byTurns(holders, resolve)
+	ours, theirs := b.byTurns(holders, approve)
+
+	report("dcann resolve: round trips, without the wait for a checkpoint", "≤ 6", fmt.Sprintf("%.1f", median(idle)),
+		fmt.Sprintf("the other dcann %.1f; with that wait, in a busy country, %.1f s against %.1f s", median(otherIdle),
+			median(busy), median(otherBusy)))
+	report("dcann grant approve, against the other dcann", "≤ 1.1", fmt.Sprintf("%.2f", medianRatio(ours, theirs)),
+		fmt.Sprintf("%.1f s against %.1f s", median(ours), median(theirs)))
+}
+
+// byTurns measures at both sites in each round.
+func (b *bench) byTurns(sites []*distance.Site, measureAt func(*distance.Site) float64) (ours, theirs []float64) {
+	for range b.rounds {
+		ours = append(ours, measureAt(sites[0]))
+		theirs = append(theirs, measureAt(sites[1]))
+	}
+	return ours, theirs
+}
+
+func (b *bench) asHolder(site *distance.Site, format string, args ...any) {
+	site.Run("%s --registry %s"+distance.ZoneFlags, fmt.Sprintf(format, args...), b.country.URL())
+}
+
+// registerShop registers a company that may ask for dataClass. It runs at the registry's site, since it is not measured.
+func (b *bench) registerShop() registry.ID {
+	site := b.country.Site
+	site.Run("key new --out shop.pem")
+	site.Run("key new --out shop-sign.pem")
+	shop := registry.ID(site.Run("org create --name Shop --rotation shop.pem --sign-key shop-sign.pem --role recipient "+
+		"--domain shop.example --use Marketing:%s --proof-wait 0 --registry %s", dataClass, b.country.URL()))
+
+	b.country.SetStatus(shop, "active")
+	b.country.AwaitPublication()
+	return shop
+}
+
+func (b *bench) request(shop registry.ID) string {
+	return b.country.Site.Run("request --key shop-sign.pem --purpose Marketing --class %s --life P90D "+
+		"--redirect-uri https://shop.example/back %s"+distance.ZoneFlags, dataClass, shop)
+}

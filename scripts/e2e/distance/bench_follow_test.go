@@ -1,0 +1,170 @@
+//go:build e2e && linux
+
+package distance_test
+
+import (
+	"fmt"
+	"log"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/scripts/e2e/distance"
+)
+
+const (
+	changeRate = 50 // a second, in a country that is followed
+	megabyte   = 1e6
+)
+
+func (b *bench) startFollower(site *distance.Site) *distance.Server {
+	follower := site.StartResolver(b.followFlag())
+	follower.Connect(b.country)
+	follower.AwaitFollowing(b.country)
+	return follower
+}
+
+// followedChanges measures how long a cached answer outlives the publication of a change.
+func (b *bench) followedChanges() {
+	follower := b.startFollower(b.company)
+	stop := b.country.KeepBusy(changeRate)
+	defer stop()
+
+	delay := func(effective func() error) float64 {
+		b.country.AwaitPublication()
+		return seconds(func() { b.Await("the change", effective) })
+	}
+
+	var removals, suspensions []float64
+	for i := range b.rounds {
+		provider := b.country.NewProvider(fmt.Sprint("provider-", i))
+		person := b.country.NewPeople(1, provider)[0]
+		b.Must(follower.Shows(person))
+
+		person.RemoveKey()
+		removals = append(removals, delay(func() error { return follower.Shows(person) }))
+
+		b.country.SetStatus(provider.ID, "suspended")
+		suspensions = append(suspensions, delay(func() error { return follower.ShowsSuspension(person) }))
+	}
+
+	report("a removed key; a provider's suspension: longest time from the publication to its effect", "≤ 5 s",
+		fmt.Sprintf("%.1f s; %.1f s", slices.Max(removals), slices.Max(suspensions)),
+		fmt.Sprintf("%.1f s; %.1f s", median(removals), median(suspensions)))
+}
+
+// A company has a resolver, and watches its customers there.
+type company struct {
+	resolver  *distance.Server
+	customers []registry.ID
+	list      string // the file with the customers
+}
+
+func (c company) tryRound() (changes string, _ error) {
+	return c.resolver.Site.Try("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
+}
+
+// followedCache fills the caches of three resolvers, leaves them alone, and then asks again. Two of them follow the country.
+func (b *bench) followedCache() {
+	changing := b.country.NewPeople(max(1, b.passports/1000), b.country.Vault)
+	unchanged := b.passports - len(changing)
+	ids := b.country.Fill(unchanged, unchanged)
+	sample := ids[:min(unchanged, 1000)]
+	for _, p := range changing {
+		ids = append(ids, p.ID)
+	}
+
+	large := company{b.startFollower(b.company), ids, "large.txt"}
+	small := company{b.startFollower(b.Site("small-company")), ids[:len(ids)/10], "small.txt"}
+	plain := company{b.Site("reference").StartResolver(""), sample, "plain.txt"}
+	b.fillCaches(large, small, plain)
+
+	stop := b.country.KeepBusy(changeRate)
+	defer stop()
+	b.idleCosts(small, large)
+	b.lookupsAfterIdling(large, sample)
+	b.watchRound(large, plain, changing)
+}
+
+// fillCaches runs the first round of each watch. It is not measured, so it runs without the delay.
+func (b *bench) fillCaches(companies ...company) {
+	log.Println("    filling the caches")
+	b.SetLines(distance.Line{})
+	defer b.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+
+	for _, c := range companies {
+		var list strings.Builder
+		for _, id := range c.customers {
+			fmt.Fprintln(&list, id)
+		}
+		b.WriteFile(c.list, list.String())
+		b.Await("a whole first round", func() error {
+			_, err := c.tryRound()
+			return err
+		})
+	}
+}
+
+// watch runs one round. It returns the number of changed customers, and the traffic between resolver and registry.
+func (b *bench) watch(c company) (changed int, megabytes float64) {
+	before := b.megabytes(c)
+	out, err := c.tryRound()
+	b.Must(err)
+	return strings.Count(out, `"changes"`), b.megabytes(c) - before
+}
+
+// megabytes returns the traffic between a company and the registry so far.
+func (b *bench) megabytes(c company) float64 {
+	return float64(c.resolver.Site.Traffic(b.country.Site)) / megabyte
+}
+
+// idleCosts measures the resolvers side by side, while nobody asks them.
+func (b *bench) idleCosts(companies ...company) {
+	log.Println("    idle for", b.idle)
+	var traffic, processor []float64
+	for _, c := range companies {
+		traffic = append(traffic, b.megabytes(c))
+		processor = append(processor, b.processorSeconds(c.resolver))
+	}
+
+	b.Sleep(b.idle)
+	for i, c := range companies {
+		perMinute := (b.megabytes(c) - traffic[i]) / b.idle.Minutes()
+		share := (b.processorSeconds(c.resolver) - processor[i]) / b.idle.Seconds()
+		report(fmt.Sprintf("following with %d cached answers: traffic a minute; share of a processor", len(c.customers)), "≤ 1 MB; ≤ 5%",
+			fmt.Sprintf("%.2f MB; %.1f%%", perMinute, 100*share), fmt.Sprintf("%.0f MiB at its peak", b.peakMiB(c.resolver)))
+	}
+}
+
+func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
+	before := b.country.BundleRequests()
+	times := b.timeEach(ids, func(id registry.ID) { b.Must(c.resolver.LookUpWhole(id)) })
+	requests := b.country.BundleRequests() - before
+
+	report(fmt.Sprintf("%d unchanged customers, last asked for %v ago: requests for bundles; p99", len(ids), b.idle), "no request",
+		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", median(times)))
+}
+
+// watchRound changes some customers, and measures the next round. A whole round of the plain resolver would take minutes.
+func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
+	// Once the resolver shows the last change, it has read the others too. That one is no customer's.
+	last := b.country.NewPeople(1, b.country.Vault)[0]
+	b.Must(following.resolver.Shows(last))
+	for _, p := range changing {
+		p.RemoveKey()
+	}
+	last.RemoveKey()
+	b.Await("the last change", func() error { return following.resolver.Shows(last) })
+
+	var changed int
+	var megabytes float64
+	took := seconds(func() { changed, megabytes = b.watch(following) })
+	if changed != len(changing) {
+		b.Must(fmt.Errorf("the round reports %d changed customers: expected %d", changed, len(changing)))
+	}
+	_, reference := b.watch(plain)
+
+	report(fmt.Sprintf("traffic for a round of watch over %d customers, %d of them changed", len(following.customers), changed), "≤ 5 MB",
+		fmt.Sprintf("%.2f MB", megabytes),
+		fmt.Sprintf("in %.1f s; without following, %.2f MB for %d customers", took, reference, len(plain.customers)))
+}

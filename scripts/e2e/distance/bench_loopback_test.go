@@ -1,0 +1,112 @@
+//go:build e2e && linux
+
+package distance_test
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/e2e/distance"
+)
+
+// costs has one value for each round.
+type costs struct {
+	micros []float64 // processor time for each passport
+	memory []float64 // the resolver's peak, in MiB
+}
+
+// contender is the world of one program.
+type contender struct {
+	*bench
+	ids           []registry.ID
+	batch, cached costs
+}
+
+func newContender(b *bench) *contender {
+	return &contender{bench: b, ids: b.country.Fill(b.batchSize(), b.batchSize())}
+}
+
+// compareLookups has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
+func compareLookups(ourWorld, theirWorld *bench) {
+	ours, theirs := newContender(ourWorld), newContender(theirWorld)
+	for range ours.rounds {
+		ours.round()
+		theirs.round()
+	}
+	reportCosts("cached lookups", ours.cached, theirs.cached)
+	reportCosts(fmt.Sprintf("a cold batch of %d", len(ours.ids)), ours.batch, theirs.batch)
+}
+
+func (c *contender) round() {
+	resolver := c.country.Site.StartResolver("")
+	resolver.Connect(c.country)
+
+	c.addCosts(&c.batch, resolver, func() int { return c.resolveInBatches(resolver, c.ids) })
+
+	for _, id := range c.ids { // a second lookup brings an answer from the disk into memory
+		c.Must(resolver.LookUpWhole(id))
+	}
+	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
+	resolver.Shutdown()
+}
+
+// resolveInBatches wants a whole answer for each passport, and returns their number.
+func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) int {
+	for batch := range slices.Chunk(ids, wire.MaxResolve) {
+		if failures := resolver.Batch(batch); len(failures) > 0 {
+			b.Must(failures[0])
+		}
+	}
+	return len(ids)
+}
+
+// addCosts measures work, which returns how many passports it has looked up. The node's processor time counts too.
+func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) {
+	node := b.country.Nodes[0]
+	before := b.processorSeconds(resolver, node)
+	count := work()
+	used := b.processorSeconds(resolver, node) - before
+
+	to.micros = append(to.micros, 1e6*used/float64(count))
+	to.memory = append(to.memory, b.peakMiB(resolver))
+}
+
+// cachedLookups asks as fast as the resolver answers, and returns how often.
+func (c *contender) cachedLookups(resolver *distance.Server) int {
+	const connections = 32
+	end := time.Now().Add(c.duration)
+
+	var count atomic.Int64
+	c.Parallel(connections, func(int) {
+		for time.Now().Before(end) {
+			id := c.ids[int(count.Add(1))%len(c.ids)]
+			_, err := resolver.Site.Get(resolver.URL + wire.RecordPath(id))
+			c.Must(err)
+		}
+	})
+	return int(count.Load())
+}
+
+func reportCosts(what string, ours, theirs costs) {
+	report(what+" on loopback, against the other dcann: processor time; memory", "≤ 1.1; ≤ 1.1",
+		fmt.Sprintf("%.2f; %.2f", medianRatio(ours.micros, theirs.micros), medianRatio(ours.memory, theirs.memory)),
+		costDetails(ours, theirs))
+}
+
+func costDetails(ours, theirs costs) string {
+	return fmt.Sprintf("%.0f µs against %.0f µs for each passport; %.0f MiB against %.0f MiB",
+		median(ours.micros), median(theirs.micros), median(ours.memory), median(theirs.memory))
+}
+
+// medianRatio returns the median of the rounds' ratios.
+func medianRatio(ours, theirs []float64) float64 {
+	ratios := make([]float64, len(ours))
+	for i := range ratios {
+		ratios[i] = ours[i] / theirs[i]
+	}
+	return median(ratios)
+}

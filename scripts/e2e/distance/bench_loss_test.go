@@ -1,0 +1,85 @@
+//go:build e2e && linux
+
+package distance_test
+
+import (
+	"fmt"
+	"log"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/scripts/e2e/distance"
+)
+
+// lossyLines measures lookups and batches over bad lines, with each kind of congestion control. Each has a new resolver.
+func (b *bench) lossyLines() {
+	lookups := int(distance.LookupRate*b.duration.Seconds()) * b.rounds
+	count := max(distance.QuietIDs+lookups, b.batchSize())
+	ids := b.country.Fill(count, count)
+	stop := b.country.KeepBusy(distance.WriteRate)
+	defer stop()
+
+	for _, congestion := range []string{distance.CUBIC, distance.BBR} {
+		b.SetCongestionControl(congestion)
+		clean := b.lookUpOver(distance.Clean, ids[:lookups])
+		lossy := b.lookUpOver(distance.Lossy, ids[:lookups])
+		veryLossy := b.lookUpOver(distance.VeryLossy, ids[:lookups])
+
+		resolver := b.connectedResolver()
+		jump := resolver.Jump(ids[:distance.QuietIDs+lookups])
+		resolver.Shutdown()
+
+		report(fmt.Sprintf("%s, %d lookups a second at 0.5%% loss: answered; median against no loss", congestion, distance.LookupRate),
+			"≥ 99.8%; ≤ 1.3",
+			fmt.Sprintf("%.1f%%; %.2f", lossy.Answered(), median(lossy.Millis)/median(clean.Millis)),
+			summary(lossy)+"; without loss "+summary(clean))
+		report(congestion+", the same at 2%; a jump of the load after earlier loss", "≥ 98% each",
+			fmt.Sprintf("%.1f%%; %.1f%%", veryLossy.Answered(), jump.Answered()), summary(veryLossy)+"; "+summary(jump))
+
+		batch := ids[:b.batchSize()]
+		lossyAnswers, lossyTime := b.batchOver(distance.VeryLossy, batch)
+		thinAnswers, thinTime := b.batchOver(distance.Thin, batch)
+		report(fmt.Sprintf("%s, a batch of %d at 10 Mbit/s and 2%%; at 2 Mbit/s without loss", congestion, len(batch)), "all; all",
+			fmt.Sprintf("%d; %d", lossyAnswers, thinAnswers), fmt.Sprintf("%.0f s; %.0f s", lossyTime, thinTime))
+	}
+}
+
+// connectedResolver returns a new resolver that has made its first contact over a clean line.
+func (b *bench) connectedResolver() *distance.Server {
+	b.company.SetLines(distance.Clean)
+	resolver := b.company.StartResolver("")
+	resolver.Connect(b.country)
+	return resolver
+}
+
+func (b *bench) lookUpOver(line distance.Line, ids []registry.ID) distance.Lookups {
+	resolver := b.connectedResolver()
+	defer resolver.Shutdown()
+
+	b.company.SetLines(line)
+	lookups := resolver.LookUpAtRate(distance.LookupRate, ids)
+	logFirst(lookups.Failures)
+	return lookups
+}
+
+// batchOver returns how many passports have got their endpoint, and the seconds.
+func (b *bench) batchOver(line distance.Line, ids []registry.ID) (answered int, took float64) {
+	resolver := b.connectedResolver()
+	defer resolver.Shutdown()
+
+	b.company.SetLines(line)
+	var failures []error
+	took = seconds(func() { failures = resolver.Batch(ids) })
+	logFirst(failures)
+	return len(ids) - len(failures), took
+}
+
+func summary(l distance.Lookups) string {
+	return fmt.Sprintf("%d of %d failed, median %.0f ms, p99 %.0f ms", len(l.Failures), len(l.Millis), median(l.Millis),
+		p99(l.Millis))
+}
+
+func logFirst(failures []error) {
+	if len(failures) > 0 {
+		log.Println("    the first failure:", failures[0])
+	}
+}

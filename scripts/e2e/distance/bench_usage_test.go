@@ -1,0 +1,29 @@
+//go:build e2e && linux
+
+package distance_test
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/scripts/e2e/distance"
+)
+
+// processorSeconds returns what these servers have used since they started. The ticks in /proc would be too coarse.
+func (b *bench) processorSeconds(servers ...*distance.Server) (sum float64) {
+	for _, server := range servers {
+		clock := ^server.Pid()<<3 | 2 // as clock_getcpuclockid(3) makes it
+		var used unix.Timespec
+		b.Must(unix.ClockGettime(int32(clock), &used))
+		sum += time.Duration(used.Nano()).Seconds()
+	}
+	return sum
+}
+
+// peakMiB returns the most resident memory that a server has had.
+func (b *bench) peakMiB(server *distance.Server) float64 {
+	peak, err := server.PeakMemory()
+	b.Must(err)
+	return float64(peak) / (1 << 20)
+}

@@ -1,0 +1,218 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The defaults of docs/recipes/customers.py.
+const (
+	recipeRate  = 50
+	recipeBurst = 100 * recipeRate
+)
+
+// tableRun is a company that has customers in xa and xb, and follows both.
+type tableRun struct {
+	*World
+	t        *testing.T
+	resolver *Server
+	table    *Table
+	people   []*Person
+	began    time.Time // before the recipe started
+}
+
+// TestCustomersRecipe runs docs/recipes/customers.py beside a resolver that applies its default limits. It asserts order and
+// counts. With -v, it prints how long each removed key took to reach the table.
+func TestCustomersRecipe(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	testkit.Tool(t, "python3")
+
+	Run(t, sitetest.Program(t), Config{Nodes: 1, Users: []string{"company"}}, func(w *World) {
+		r := newTableRun(t, w)
+		for _, p := range r.people[:3] {
+			r.removeKey("in "+string(p.home.Code), p)
+		}
+		r.restartCausesNoRecheck(r.people[3])
+
+		stop := r.lookUpLive()
+		r.addUnusableRows()
+		last := r.addLastCustomer()
+		r.overtake("beside unusable rows", r.people[4], "customers WHERE NOT clean AND due <= strftime('%s', 'now')")
+
+		r.restoreCausesRecheck(r.people[5])
+		r.overtake("during a recheck", last, "customers WHERE due = 0")
+		r.awaitAll(r.people[:5])
+		stop()
+		r.checkPace()
+	})
+}
+
+func newTableRun(t *testing.T, w *World) *tableRun {
+	xa, xb := w.Countries[0], w.Countries[1]
+	r := &tableRun{World: w, t: t}
+	r.people = append(xb.NewPeople(1, xb.Vault), xa.NewPeople(1, xb.Vault)...)
+	r.people = append(r.people, xa.NewPeople(4, xa.Vault)...)
+
+	r.resolver = w.Site("company").StartResolver("--follow xa,xb --limit-loopback")
+	r.began = time.Now()
+	r.table = r.resolver.KeepTable("")
+	r.table.Query("CREATE TABLE lookups (id TEXT)")
+	r.table.Query(`CREATE TRIGGER looked_up AFTER UPDATE OF due ON customers WHEN new.due > 0
+		BEGIN INSERT INTO lookups VALUES (new.id); END`)
+
+	for _, p := range r.people {
+		r.table.Add(p.ID)
+	}
+	r.awaitAll(r.people)
+	return r
+}
+
+func (r *tableRun) awaitAll(people []*Person) {
+	for _, p := range people {
+		r.Await("a row in the table", func() error { return r.table.Shows(p) })
+	}
+}
+
+func (r *tableRun) removeKey(when string, p *Person) {
+	p.RemoveKey()
+	acknowledged := time.Now()
+	r.awaitAll([]*Person{p})
+	r.t.Logf("a key that was removed %s reached the table after %.1f s", when, time.Since(acknowledged).Seconds())
+}
+
+// restartCausesNoRecheck removes a key while the resolver is down. So many entries follow that the resolver has to read back.
+func (r *tableRun) restartCausesNoRecheck(p *Person) {
+	const others = "lookups WHERE id != ?"
+	before := r.table.Count(others, p.ID)
+
+	r.resolver.Shutdown()
+	p.RemoveKey()
+	p.home.Fill(300, 0)
+	r.resolver.Start()
+	r.resolver.awaitReady()
+	r.awaitAll(r.people)
+
+	if after := r.table.Count(others, p.ID); after != before {
+		r.Must(fmt.Errorf("after the resolver's restart, the recipe has looked up %d unchanged rows: expected none", after-before))
+	}
+}
+
+func absentID(country registry.Country, name string) registry.ID {
+	return registry.NewID(country, registry.OpIDOf(sha256.Sum256([]byte(name))))
+}
+
+// lookUpLive misses the resolver's cache five times a second, from the recipe's address.
+func (r *tableRun) lookUpLive() (stop func()) {
+	var stopped atomic.Bool
+	r.Work.Go(func() {
+		for i := 0; !stopped.Load(); i++ {
+			path := wire.RecordPath(absentID("xb", fmt.Sprint("live ", i)))
+			response, err := r.resolver.Site.Client.Get(r.resolver.URL + path)
+			r.Must(err)
+			response.Body.Close()
+			if response.StatusCode == http.StatusTooManyRequests {
+				r.Must(errors.New("a live lookup got 429"))
+			}
+			r.Sleep(200 * time.Millisecond)
+		}
+	})
+	return func() { stopped.Store(true) }
+}
+
+// addUnusableRows adds 5,000 rows that never get tokens, and waits until they have used up the recipe's burst.
+func (r *tableRun) addUnusableRows() {
+	ids := r.Countries[2].Fill(500, 0) // not followed
+	for i := range 4500 {
+		ids = append(ids, absentID("xa", fmt.Sprint("row ", i)))
+	}
+	r.table.Add(ids...)
+
+	r.Await("a lookup of each row", func() error {
+		if left := r.table.Count("customers WHERE due = 0"); left > 0 {
+			return fmt.Errorf("%d are left", left)
+		}
+		return nil
+	})
+	if unexplained := r.table.Count("customers WHERE NOT clean AND problem IS NULL"); unexplained > 0 {
+		r.Must(fmt.Errorf("%d unusable rows do not say why", unexplained))
+	}
+}
+
+// addLastCustomer adds the row that a recheck reaches last.
+func (r *tableRun) addLastCustomer() *Person {
+	xa := r.Countries[0]
+	last := xa.NewPeople(1, xa.Vault)
+	r.table.Add(last[0].ID)
+	r.awaitAll(last)
+	return last[0]
+}
+
+// overtake wants a removed key to reach the table before a backlog of rows.
+func (r *tableRun) overtake(when string, p *Person, backlog string) {
+	r.removeKey(when, p)
+	if r.table.Count(backlog) == 0 {
+		r.Must(fmt.Errorf("a key that was removed %s has waited for all %s", when, backlog))
+	}
+}
+
+// restoreCausesRecheck has xa lose a change that the table has. No entry of the new log names that row.
+func (r *tableRun) restoreCausesRecheck(loser *Person) {
+	xa := r.Countries[0]
+	unchanged := r.people[2]
+	xa.Site.Run("backup --config xa/n0/node.yaml --to xa.backup")
+	r.removeKey("after the backup", loser)
+	before := r.table.Count("lookups WHERE id = ?", unchanged.ID)
+
+	r.restore(xa, "xa.backup")
+	r.Await("the recheck", func() error {
+		if r.table.Count("lookups WHERE id = ?", unchanged.ID) == before {
+			return errors.New("an unchanged row was not looked up again")
+		}
+		if r.table.Count("customers WHERE id = ? AND problem LIKE '%lost it in a restore%'", loser.ID) == 0 {
+			return fmt.Errorf("the row whose change was lost does not say so: %v", r.table.Shows(loser))
+		}
+		return r.table.Shows(unchanged)
+	})
+	if r.table.Count("usable WHERE id = ?", loser.ID) > 0 {
+		r.Must(errors.New("the row whose change was lost is usable"))
+	}
+}
+
+// restore replaces the data of a country's only node, and has the board list the new log.
+func (r *tableRun) restore(c *Country, backup string) {
+	node := c.Nodes[0]
+	node.Shutdown()
+	c.Site.Run("cluster reset --config %s/n0/node.yaml", c.Code)
+	c.Site.Run("restore --config %s/n0/node.yaml %s", c.Code, backup)
+	node.Start()
+	node.awaitReady()
+
+	r.WriteFile("restored.json", c.Site.Run("zone entry --retry 3m --cluster %s --endpoint %s", c.Code, c.URL()))
+	board := r.Site("board")
+	board.Run("zone propose --dir zone --country restored.json --reason restored --decision 2 --out 2.json")
+	board.Run("zone sign --dir zone --zone-root zone/1.root.json --key member.pem 2.json")
+	board.Run("zone publish --dir zone --key online.pem 2.json")
+}
+
+// checkPace also fails on a machine that is too slow to use up the resolver's limit.
+func (r *tableRun) checkPace() {
+	lookups := r.table.Count("lookups")
+	allowed := recipeBurst + int(recipeRate*time.Since(r.began).Seconds())
+	refused, _ := r.resolver.metric("dcann_http_limited_total")
+	if lookups > allowed || refused > 0 {
+		r.Must(fmt.Errorf("the recipe has made %d lookups, and the resolver has refused %.0f: expected at most %d, and none",
+			lookups, refused, allowed))
+	}
+}

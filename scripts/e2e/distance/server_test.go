@@ -1,0 +1,63 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+
+	"github.com/dcann/dcann/internal/testkit/probe"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Get asks from the site, and returns the body of an answer with the status 200.
+func (s *Site) Get(url string) ([]byte, error) { return probe.Body(s.Client.Get(url)) }
+
+// A Server is a process at a site.
+type Server struct {
+	*sitetest.Process
+	Site *Site
+	URL  string // the base of /readyz and its other paths, for programs at the same site
+}
+
+// serve starts a server, and does not wait for it.
+func (s *Site) serve(name, url, format string, args ...any) *Server {
+	server := &Server{Process: s.NewServer(name, format, args...), Site: s, URL: url}
+	server.Start()
+	return server
+}
+
+func (s *Server) awaitReady() {
+	w := s.Site.world
+	w.Await(s.Name, func() error {
+		select {
+		case <-s.Done():
+			w.Must(fmt.Errorf("%s has ended by itself", s.Name))
+		default:
+		}
+		_, err := s.Site.Get(s.URL + wire.PathReady)
+		return err
+	})
+}
+
+// StartWith starts a stopped server again, with some flags in place of others, and waits until it is ready.
+func (s *Server) StartWith(flags, replaced string) {
+	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
+	s.Start()
+	s.awaitReady()
+}
+
+// Pause suspends the process until resume is called.
+func (s *Server) Pause() (resume func()) {
+	s.Signal(syscall.SIGSTOP)
+	return func() { s.Signal(syscall.SIGCONT) }
+}
+
+// metric applies probe.Metric to the server's metrics.
+func (s *Server) metric(prefix string, texts ...string) (sum float64, found bool) {
+	page, err := s.Site.Get(s.URL + wire.PathMetrics)
+	s.Site.world.Must(err)
+	return probe.Metric(page, prefix, texts...)
+}

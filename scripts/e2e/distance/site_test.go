@@ -1,0 +1,168 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"runtime"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+)
+
+// A Site is one party's machine, with the host name NAME.example. Its programs reach each other without delay.
+type Site struct {
+	*sitetest.Site // runs commands in the site's namespace
+
+	// Client sends requests from this site. It follows no redirect.
+	Client *http.Client
+
+	world     *World
+	name      string
+	address   netip.Addr
+	namespace *os.File
+	link      *os.File // the TUN device
+}
+
+const (
+	linkName        = "ocean"
+	threadNamespace = "/proc/thread-self/ns/net"
+)
+
+// Name returns the name of Config.Users, or else that of a country or "board".
+func (s *Site) Name() string { return s.name }
+
+func (s *Site) host() string { return s.name + ".example" }
+
+func (s *Site) url(port int) string { return fmt.Sprintf("https://%s:%d", s.host(), port) }
+
+// open creates the site's namespace and its link. The kernel removes both when close was called and no process uses them.
+func (s *Site) open(config *tls.Config) error {
+	err := onOwnThread(func() (err error) {
+		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+			return fmt.Errorf("create a network namespace, which needs root: %w", err)
+		}
+		if s.namespace, err = os.Open(threadNamespace); err != nil {
+			return err
+		}
+		s.link, err = openTUN(linkName)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	s.enter()
+	s.Client = &http.Client{
+		Timeout:       testkit.Patience,
+		Transport:     &http.Transport{DialContext: s.dial, TLSClientConfig: config.Clone(), MaxIdleConnsPerHost: 128},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+
+	// The long queue keeps a burst from being dropped while this program waits for a processor.
+	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
+
+	configure := s.CommandOf("ip", "-batch", "-")
+	configure.Stdin = strings.NewReader(steps)
+	_, err = proc.Check(s.world.Ctx, configure)
+	return err
+}
+
+// The usual algorithms of TCP's congestion control.
+const (
+	CUBIC = "cubic" // Linux's default
+	BBR   = "bbr"
+)
+
+// SetCongestionControl chooses the algorithm for all later connections between sites. Without it, a namespace has that of the machine.
+func (w *World) SetCongestionControl(name string) {
+	for _, s := range w.sites {
+		network := netip.PrefixFrom(s.address, 24).Masked()
+		_, err := proc.Check(w.Ctx, s.CommandOf("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		w.Must(err)
+	}
+}
+
+// close also takes a site that is only partly open.
+func (s *Site) close() {
+	if s.Client != nil {
+		s.Client.CloseIdleConnections()
+	}
+	s.link.Close()
+	s.namespace.Close()
+}
+
+// enter has the site's commands run in its network, with the world's file of host names in place of /etc/hosts.
+func (s *Site) enter() {
+	w := s.world
+	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
+	s.Site = w.Under("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
+		Under("nice", "-n", "5"). // the test carries all packets, so it must get a processor first
+		With("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
+			"DCANN_WALLET="+w.Path(s.name+".wallet"))
+}
+
+// dial connects from the site to a site's host name, or to its own loopback address.
+func (s *Site) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	for _, other := range s.world.sites {
+		address = strings.Replace(address, other.host(), other.address.String(), 1)
+	}
+	// With an IP address, the dialer creates its socket on the calling thread.
+	if _, err := netip.ParseAddrPort(address); err != nil {
+		return nil, fmt.Errorf("%s is not the address of a site", address)
+	}
+
+	err = onOwnThread(func() (err error) {
+		if err := unix.Setns(int(s.namespace.Fd()), unix.CLONE_NEWNET); err != nil {
+			return err
+		}
+		conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
+}
+
+// onOwnThread runs f, which may move its thread into another network namespace, and then moves the thread back.
+func onOwnThread(f func() error) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
+	original, err := os.Open(threadNamespace)
+	if err != nil {
+		return err
+	}
+	defer original.Close()
+
+	err = f()
+	return errors.Join(err, unix.Setns(int(original.Fd()), unix.CLONE_NEWNET))
+}
+
+// openTUN creates a TUN device in the thread's namespace. Each read and write of the file is one IP packet.
+func openTUN(name string) (*os.File, error) {
+	request, err := unix.NewIfreq(name)
+	if err != nil {
+		return nil, err
+	}
+	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
+
+	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, fmt.Errorf("open /dev/net/tun: %w", err)
+	}
+	if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, request); err != nil {
+		unix.Close(fd)
+		return nil, fmt.Errorf("create a TUN device: %w", err)
+	}
+	return os.NewFile(uintptr(fd), name), nil
+}

@@ -1,0 +1,164 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+)
+
+const (
+	// RoundTrip is the distance between continents.
+	RoundTrip = 300 * time.Millisecond
+
+	// WriteRate is the writes a second of a busy country.
+	WriteRate = 3
+
+	// QuietTime outlasts a resolver's idle connections, its cached answers and its check of the root zone.
+	QuietTime = 65 * time.Second
+)
+
+// Config describes a world.
+type Config struct {
+	Line  Line     // between all sites, at first
+	Seed  uint64   // decides which packets are lost
+	Nodes int      // of the first country; the others have one
+	Users []string // the names of the sites besides those of the countries and the board
+}
+
+// A World has the countries xa, xb and xc in a root zone. Each checkpoint needs the witnesses of both other countries, and
+// the board's auditor. All servers have their default settings, and speak TLS with other sites.
+//
+// In this package, a method that returns no error calls Must.
+type World struct {
+	*sitetest.Drill
+	Countries []*Country
+
+	config Config
+	sites  []*Site
+	router router
+
+	resolvers atomic.Int32 // how many were started
+}
+
+// Run founds a world in which all sites have this dcann, and calls play as a drill. The world ends with t.
+func Run(t testing.TB, program string, config Config, play func(*World)) {
+	t.Helper()
+	testkit.NeedRoot(t)
+	sitetest.Play(t, program, func(d *sitetest.Drill) {
+		d.CommandTimeout = time.Hour // a benchmark's audit or watch is one command
+		w := &World{Drill: d, config: config}
+		t.Cleanup(w.close)
+
+		w.connect(append([]string{"xa", "xb", "xc", "board"}, config.Users...))
+		w.found()
+		play(w)
+	})
+}
+
+func (w *World) close() {
+	for _, site := range w.sites {
+		site.close()
+	}
+	w.router.running.Wait()
+
+	if w.T.Failed() {
+		load, _ := os.ReadFile("/proc/loadavg") // on an overloaded machine, the servers miss their deadlines
+		w.T.Logf("The machine's load: %s", load)
+	}
+}
+
+// connect creates the sites, and the network between them.
+func (w *World) connect(names []string) {
+	hosts := "127.0.0.1 localhost\n"
+	for i, name := range names {
+		site := &Site{world: w, name: name, address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})}
+		w.sites = append(w.sites, site)
+		hosts += fmt.Sprintln(site.address, site.host())
+	}
+	w.WriteFile("hosts", hosts)
+
+	config := &tls.Config{RootCAs: w.writeCertificate()}
+	for _, site := range w.sites {
+		w.Must(site.open(config))
+	}
+	w.SetCongestionControl(CUBIC)
+	w.router.start(w.sites, w.config.Line, w.config.Seed)
+}
+
+// tlsFlags give a server the files of writeCertificate.
+const tlsFlags = " --tls-cert tls-cert.pem --tls-key tls-key.pem"
+
+// writeCertificate writes one self-signed certificate for all sites, and returns a pool with it.
+func (w *World) writeCertificate() *x509.CertPool {
+	template := &x509.Certificate{
+		NotBefore:   time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().AddDate(1, 0, 0),
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	for _, site := range w.sites {
+		template.DNSNames = append(template.DNSNames, site.host())
+	}
+
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	w.Must(err)
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	w.Must(err)
+	w.WriteFile("tls-key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
+
+	der, err = x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	w.Must(err)
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	w.WriteFile("tls-cert.pem", string(certificate))
+
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(certificate)
+	return pool
+}
+
+// Site returns the site of a name. It panics for an unknown one.
+func (w *World) Site(name string) *Site {
+	return w.sites[slices.IndexFunc(w.sites, func(s *Site) bool { return s.name == name })]
+}
+
+// Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
+func (w *World) Await(what string, try func() error) {
+	if err := retry.Run(w.Ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
+		w.Must(fmt.Errorf("wait for %s: %w", what, err))
+	}
+}
+
+// AtRate is like Parallel, but starts so many calls a second, whether or not the earlier ones have ended.
+func (w *World) AtRate(perSecond, count int, do func(i int)) {
+	w.Parallel(count, func(i int) {
+		w.Sleep(time.Duration(i) * time.Second / time.Duration(perSecond))
+		do(i)
+	})
+}
+
+// WriteFile writes a file in the directory where all commands run.
+func (w *World) WriteFile(name, text string) {
+	w.Must(os.WriteFile(w.Path(name), []byte(text), 0o600))
+}
+
+func (w *World) readFile(name string) string {
+	text, err := os.ReadFile(w.Path(name))
+	w.Must(err)
+	return string(text)
+}

@@ -1,0 +1,112 @@
+//go:build e2e && linux
+
+package hostile
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
+)
+
+// How often the honest client reads at every node, how often it writes at one node in turn, and how often it
+// reports.
+const (
+	readEvery  = 50 * time.Millisecond
+	writeEvery = 500 * time.Millisecond
+	tellEvery  = 10 * time.Second
+)
+
+// honest measures what a client gets that does nothing wrong. It begins each call on schedule, however long
+// the previous one takes. So if the registry stands still, this shows in every call that had to wait.
+type honest struct {
+	clients []*client.Client // one for each node
+	ids     []registry.ID
+
+	mu      sync.Mutex
+	reads   []time.Duration
+	writes  []time.Duration
+	refused []error
+}
+
+// figures are the results of one measurement. read and write are 99th percentiles.
+type figures struct {
+	reads, writes int
+	read, write   time.Duration
+	refused       []error
+}
+
+// measure calls the nodes for the duration lasts, and reports its progress with say.
+func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(format string, args ...any)) (figures, error) {
+	h.reads = nil
+	h.writes = nil
+	h.refused = nil
+
+	began := time.Now()
+	end := time.After(lasts)
+	read := time.Tick(readEvery)
+	write := time.Tick(writeEvery)
+	tell := time.Tick(tellEvery)
+
+	var toldReads, toldWrites int
+	var all sync.WaitGroup
+	for i := 0; ; i++ {
+		select {
+		case <-ctx.Done():
+			all.Wait()
+			return figures{}, context.Cause(ctx)
+		case <-end:
+			all.Wait()
+			return figures{len(h.reads), len(h.writes), percentile(h.reads), percentile(h.writes), h.refused}, nil
+		case <-tell:
+			h.mu.Lock()
+			reads := slices.Clone(h.reads[toldReads:])
+			writes := slices.Clone(h.writes[toldWrites:])
+			refused := len(h.refused)
+			toldReads = len(h.reads)
+			toldWrites = len(h.writes)
+			h.mu.Unlock()
+			say("%6v  of late a read took %v and a write %v (99th percentile); %d refused so far",
+				time.Since(began).Round(time.Second), percentile(reads).Round(time.Microsecond), percentile(writes).Round(time.Microsecond), refused)
+		case at := <-read:
+			for _, c := range h.clients {
+				all.Go(func() {
+					_, err := c.Record(ctx, h.ids[i%len(h.ids)])
+					h.note(&h.reads, at, err)
+				})
+			}
+		case at := <-write:
+			all.Go(func() {
+				op, err := chaosload.NewCreate(fleet.Country)
+				if err == nil {
+					_, err = h.clients[i%len(h.clients)].Submit(ctx, op.Bytes())
+				}
+				h.note(&h.writes, at, err)
+			})
+		}
+	}
+}
+
+func (h *honest) note(times *[]time.Duration, began time.Time, err error) {
+	took := time.Since(began)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	*times = append(*times, took)
+	if err != nil && !errors.Is(err, context.Canceled) {
+		h.refused = append(h.refused, err)
+	}
+}
+
+func percentile(times []time.Duration) time.Duration {
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)*99/100]
+}

@@ -1,0 +1,207 @@
+//go:build e2e && linux
+
+// Package hostile runs a registry of three real nodes and measures what an honest client gets. Then it measures the
+// same while thousands of hostile clients of every sort attack the nodes.
+//
+// honest_test.go is the client that is measured. attack_test.go runs the hostile clients. Each sort of them is a row in
+// sorts_test.go, and data_test.go makes the data that they ask for.
+package hostile
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"text/tabwriter"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
+)
+
+// The defaults are few clients for a short time, so the times mean nothing. scripts/bench/README.md has the full size.
+var (
+	clients   = flag.Int("clients", 1500, "hostile clients at a time, of all sorts together")
+	addresses = flag.Int("addresses", 250, "network addresses that they come from, up to 60000")
+	duration  = flag.Duration("d", 20*time.Second, "how long they are there")
+	calm      = flag.Duration("calm", 5*time.Second, "how long the honest client is measured alone before")
+	memory    = flag.Int64("memory", 1024, "MiB that a node may take at most")
+	slowdown  = flag.Float64("slower", 1000, "how many times its time alone the 99th percentile of the honest client may be")
+	only      = flag.String("only", "", "sorts of hostile clients, by commas; by default: "+strings.Join(names(sorts), ", "))
+)
+
+// startPatience is how long the registry may take to start and to be ready.
+const startPatience = 2 * time.Minute
+
+func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == argAttack {
+		if err := attack(context.Background(), os.Stdin, os.Stdout); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
+
+	defer proc.RemoveBinaries()
+	m.Run()
+}
+
+// The honest client must not be refused or get much slower, the leader must stay, and no node may use more memory than allowed.
+func TestHonestClientBesideHostileOnes(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	chosen := chosenSorts(t)
+	if *clients < len(chosen) || *addresses < 1 || *addresses > 60_000 || min(*duration, *calm) <= 0 {
+		t.Fatalf("expected -clients at least %d, -addresses 1 to 60000, -d and -calm above 0", len(chosen))
+	}
+
+	ctx := t.Context()
+	s := sitetest.NewPlain(t, sitetest.Program(t))
+	// As in production, requests are limited, here also on loopback, and the log has its usual length.
+	f := fleet.New(s, fleet.Config{Env: []string{"DCANN_LIMIT_LOOPBACK=true", "DCANN_REQUESTS_PER_SECOND=0", "DCANN_LOG_BYTES=0"}})
+	h, ids, err := prepare(ctx, f)
+	s.Must(err)
+
+	// A real honest client has a machine of its own. The nodes run already, so they keep their priority.
+	if err := sitetest.SetNiceness(-10); err != nil {
+		t.Logf("the honest client waits for a processor like all others, which counts as time of the nodes: %v", err)
+	}
+	t.Logf("the honest client alone, for %v", *calm)
+	alone, err := h.measure(ctx, *calm, t.Logf)
+	s.Must(err)
+
+	_, before := f.Leader(ctx)
+	t.Logf("beside %d hostile clients from %d addresses, for %v", *clients, *addresses, *duration)
+	attackers, err := startAttack(ctx, f, ids, chosen)
+	s.Must(err)
+	beside, err := h.measure(ctx, *duration, t.Logf)
+	done, failure := attackers.stop()
+	s.Must(errors.Join(err, failure))
+
+	_, after := f.Leader(ctx)
+	s.Must(report(t.Output(), f, done, alone, beside, after-before))
+}
+
+// chosenSorts returns the names that -only gives, or all.
+func chosenSorts(t *testing.T) []string {
+	all := names(sorts)
+	if *only == "" {
+		return all
+	}
+
+	chosen := strings.Split(*only, ",")
+	for _, name := range chosen {
+		if !slices.Contains(all, name) {
+			t.Fatalf("-only %q: expected some of %s", name, strings.Join(all, ", "))
+		}
+	}
+	return chosen
+}
+
+func names(sorts []sort) (names []string) {
+	for _, s := range sorts {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// prepare starts the three voters, fills them with data, and makes the honest client. No hostile client has
+// its address.
+func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error) {
+	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	defer cancel()
+
+	h := new(honest)
+	var urls []string
+	for _, n := range f.VoterNodes() {
+		if err := n.Start(); err != nil {
+			return nil, nil, err
+		}
+		c, err := client.New(n.URL(), client.Options{})
+		if err != nil {
+			return nil, nil, err
+		}
+		h.clients = append(h.clients, c)
+		urls = append(urls, n.URL())
+	}
+
+	for _, n := range f.VoterNodes() {
+		for !n.Ready(ctx) {
+			if !timeutil.Sleep(ctx, 50*time.Millisecond) {
+				return nil, nil, fmt.Errorf("%s is not ready after %v: see %s", n.Name, startPatience, n.LogFile())
+			}
+		}
+	}
+
+	all, err := client.New(strings.Join(urls, ","), client.Options{Retry: startPatience})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer all.Close()
+	h.ids, err = fill(ctx, all)
+	return h, h.ids, err
+}
+
+// report prints the table. Its error says what is wrong.
+func report(out io.Writer, f *fleet.Fleet, done deeds, alone, beside figures, terms uint64) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "\talone\tbeside %d hostile clients\n", *clients)
+	fmt.Fprintf(w, "reads\t%d\t%d\n", alone.reads, beside.reads)
+	fmt.Fprintf(w, "a read, 99th percentile\t%v\t%v\n", alone.read.Round(time.Microsecond), beside.read.Round(time.Microsecond))
+	fmt.Fprintf(w, "writes\t%d\t%d\n", alone.writes, beside.writes)
+	fmt.Fprintf(w, "a write, 99th percentile\t%v\t%v\n", alone.write.Round(time.Microsecond), beside.write.Round(time.Microsecond))
+	fmt.Fprintf(w, "refused\t%d\t%d\n", len(alone.refused), len(beside.refused))
+	fmt.Fprintf(w, "changes of leader\t\t%d\n", terms)
+
+	var errs []error
+	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	for _, n := range f.VoterNodes() {
+		most, err := n.MostMemory()
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(w, "most memory of %s\t\t%d MiB\n", n.Name, most>>20)
+		if most > *memory<<20 {
+			bad("%s took %d MiB of memory: expected at most %d", n.Name, most>>20, *memory)
+		}
+		if ends := n.Exits(); len(ends) > 0 {
+			bad("%s ended by itself: %v", n.Name, ends)
+		}
+	}
+
+	fmt.Fprint(w, "\nhostile clients\tclients\tconnections\topen at the end\tanswered\tread\n")
+	for _, d := range done.Sorts {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d KiB\n", d.Name, d.Clients, d.Opened, d.Open, d.Answered, d.Received>>10)
+		if d.Opened < int64(d.Clients) {
+			bad("%q: %d hostile clients made only %d connections, so they got too little processor time to attack", d.Name, d.Clients, d.Opened)
+		}
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+
+	if terms > 0 {
+		bad("the leader lost its leadership")
+	}
+	if n := done.Taken; n > 0 {
+		bad("%d forged operations were acknowledged", n)
+	}
+	if refused := append(alone.refused, beside.refused...); len(refused) > 0 {
+		bad("the honest client was refused %d times, first with: %w", len(refused), refused[0])
+	}
+	if slower := float64(beside.read) / float64(alone.read); slower > *slowdown {
+		bad("a read took %.1f times as long as alone: expected at most %g", slower, *slowdown)
+	}
+	if slower := float64(beside.write) / float64(alone.write); slower > *slowdown {
+		bad("a write took %.1f times as long as alone: expected at most %g", slower, *slowdown)
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,190 @@
+//go:build e2e && linux
+
+// Package lies runs a registry whose operator cheats, beside a real witness, a real auditor and two companies that run
+// dcann resolve. For each lie it checks who notices, and has a third party check the evidence.
+package lies
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+func TestMain(m *testing.M) {
+	defer proc.RemoveBinaries()
+	m.Run()
+}
+
+// Nobody may notice more or less than the table expects. With -v, the test prints who notices, when, and with what evidence.
+func TestLiesAreCaught(t *testing.T) {
+	for _, l := range lies {
+		t.Run(l.name, func(t *testing.T) {
+			r := rogue.New()
+			newStage(t, r).play(l, r)
+		})
+	}
+}
+
+// lie is one drill.
+type lie struct {
+	name string
+
+	// tell does what comes before the lie, with stage.honest, and returns the view that is the lie.
+	tell func(s *stage, r *rogue.Registry) rogue.View
+
+	// secret lies are shown only to a newcomer, whose trust file demands no cosignature.
+	secret bool
+
+	// refuses has the parties that must refuse, with a part of what they must say. The others must not.
+	refuses map[party]string
+
+	// proves has the parties that must keep evidence, and proved a part of what the first one's must prove.
+	proves []party
+	proved string
+}
+
+// party is somebody who may notice a lie.
+type party string
+
+const (
+	witness  party = "witness"
+	auditor  party = "auditor"
+	company  party = "company"  // has resolved the passport before
+	newcomer party = "newcomer" // has not
+)
+
+const noQuorum = `expected the quorum "both"`
+
+var lies = []lie{
+	{
+		name: "nothing: an honest registry, for comparison",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			s.honest(r)
+			r.Update()
+			return r.Seal()
+		},
+	},
+	{
+		name: "two checkpoints of one size",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			other := r.Fork()
+			r.Accept(false)
+			s.honest(r)
+			other.Grow(1)
+			return other.Seal()
+		},
+		refuses: map[party]string{witness: "status 422", auditor: "", company: "has forked", newcomer: "has forked"},
+		proves:  []party{witness, auditor, company, newcomer}, proved: "it has signed the roots",
+	},
+	{
+		name: "a checkpoint that shrinks",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			earlier := r.Fork()
+			r.Accept(false)
+			s.honest(r)
+			return earlier.Seal()
+		},
+		refuses: map[party]string{witness: "status 400", auditor: "", company: "has shrunk", newcomer: "does not prove"},
+		proves:  []party{company, auditor}, proved: "has shrunk",
+	},
+	{
+		name: "a wrong map root under a right log",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			s.honest(r)
+			unlogged := r.Fork()
+			unlogged.MoveVault("https://thief.example/")
+			r.TakeMap(unlogged)
+			return r.Seal()
+		},
+		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
+		proves:  []party{auditor}, proved: "seals a wrong map",
+	},
+	{
+		name: "a hidden withdrawal",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			accepted := r.Fork()
+			r.Accept(false)
+			s.honest(r)
+			r.TakeMap(accepted)
+			s.demand(company, string(witness)) // so that only its memory protects it
+			return r.Seal()
+		},
+		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},
+		proves:  []party{auditor}, proved: "seals a wrong map",
+	},
+	{
+		name: "a clock that runs slow",
+		tell: func(_ *stage, r *rogue.Registry) rogue.View {
+			r.Skew = -time.Hour
+			r.Update()
+			return r.Seal()
+		},
+		refuses: map[party]string{auditor: "clock", company: "slow", newcomer: "slow"},
+		proves:  []party{auditor, company, newcomer}, proved: "has a clock that is slow",
+	},
+	{
+		name: "a clock that runs fast",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			s.honest(r)
+			r.Deactivate()
+			r.Skew = 73 * time.Hour // so that the deactivation seems final
+			r.Erase()
+			return r.Seal()
+		},
+		refuses: map[party]string{auditor: "clock", company: "fast", newcomer: "fast"},
+		proves:  []party{auditor, company, newcomer}, proved: "has a clock that is fast",
+	},
+	{
+		name: "an erase without deactivation",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			r.Update()
+			s.honest(r)
+			r.Erase()
+			return r.Seal()
+		},
+		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
+		proves:  []party{auditor}, proved: "erases a record that was not deactivated",
+	},
+	{
+		name: "a restart under the old origin",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			backup := r.Fork()
+			r.Accept(false)
+			r.Grow(3)
+			s.honest(r)
+			backup.Epoch++
+			backup.Grow(300)
+			return backup.Seal()
+		},
+		refuses: map[party]string{witness: "status 422", auditor: "", company: "restarted under its old origin",
+			newcomer: "has forked"},
+		proves: []party{company, witness, auditor, newcomer}, proved: "restarted under its old origin",
+	},
+	{
+		name: "a fork shown to newcomers only",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			other := r.Fork()
+			r.Accept(false)
+			s.honest(r)
+			other.Grow(5)
+			return other.Seal()
+		},
+		secret:  true,
+		refuses: map[party]string{newcomer: "has forked"},
+		proves:  []party{newcomer}, proved: "does not begin with",
+	},
+	{
+		name: "an old seal cosigned afresh",
+		tell: func(s *stage, r *rogue.Registry) rogue.View {
+			r.Skew = -24 * time.Hour
+			yesterday := r.Seal()
+			shown := yesterday
+			s.Must(shown.Cosign(s.T.Context(), s.urls[witness]))
+			return yesterday
+		},
+		refuses: map[party]string{auditor: "clock", company: "cosigned afresh", newcomer: "cosigned afresh"},
+		proves:  []party{auditor, company, newcomer}, proved: "an old seal was cosigned afresh",
+	},
+}

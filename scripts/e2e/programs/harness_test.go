@@ -1,0 +1,38 @@
+//go:build e2e && linux
+
+package programs
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/sitetest"
+)
+
+// fatalRecorder is a test that survives its fatal error.
+type fatalRecorder struct {
+	testing.TB
+	fatal string
+}
+
+func (r *fatalRecorder) Fatal(args ...any) { r.fatal = fmt.Sprint(args...) }
+
+// If a drill lost the failure of one of its goroutines, the fault suites would pass whatever happens.
+func TestFailedCommandEndsDrillAndFailsTest(t *testing.T) {
+	sitetest.SkipIfShort(t)
+	recorder := &fatalRecorder{TB: t}
+	sitetest.Play(recorder, "/bin/false", func(d *sitetest.Drill) {
+		d.Work.Go(func() {
+			d.Under("env").Run("argument")
+			t.Error("the goroutine has gone on after its command failed")
+		})
+		d.Sleep(time.Hour)
+		t.Error("the drill has gone on after its failure")
+	})
+
+	if want := "env /bin/false argument: exit code 1"; !strings.Contains(recorder.fatal, want) {
+		t.Errorf("the test fails with %q, want %q", recorder.fatal, want)
+	}
+}
