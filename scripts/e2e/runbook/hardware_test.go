@@ -49,7 +49,7 @@ func TestHardwareModule(t *testing.T) {
 		})
 	}
 	h.expectOutput(`curl -s -o /dev/null -w '%{redirect_url}' "$LOGIN"`, "error=temporarily_unavailable")
-	h.expectOutput(`! dcann --retry 0s grant revoke Shop`, "only its receipt is still missing")
+	h.expectOutput(`! dcann grant revoke Shop --retry 0s`, "only its receipt is still missing")
 	h.expectOutput(readEmail, "revoked")
 
 	h.startAgent()
