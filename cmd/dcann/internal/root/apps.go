@@ -3,8 +3,6 @@
 package root
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
@@ -17,11 +15,8 @@ import (
 // addApplications adds the applications' commands to the registry's. registry.go has their names. Unless whole is set, it adds
 // only what s.Args may need.
 func addApplications(s *program.Session, root *cobra.Command, whole bool) {
-	for name, build := range applicationClients {
-		if whole || slices.Contains(s.Args, name) {
-			root.AddCommand(build(s))
-		}
-	}
+	applicationClients.addTo(root, s, whole)
+	addApplicationServers(s, root, whole)
 
 	for _, group := range root.Commands() {
 		switch group.Name() {
@@ -31,13 +26,10 @@ func addApplications(s *program.Session, root *cobra.Command, whole bool) {
 			group.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
 		}
 	}
-	if whole {
-		addApplicationServers(s, root)
-	}
 }
 
 // applicationClients make the applications' top-level commands that every system has.
-var applicationClients = map[string]func(*program.Session) *cobra.Command{
+var applicationClients = commands{
 	"wallet":     newWalletGroup,
 	"vault":      holdercmd.NewVaultCommand,
 	"grant":      holdercmd.NewGrantCommand,

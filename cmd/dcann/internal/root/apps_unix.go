@@ -29,15 +29,29 @@ var (
 )
 
 // addApplicationServers adds the commands that run an application's server, or operate one.
-func addApplicationServers(s *program.Session, root *cobra.Command) {
-	demo := democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+func addApplicationServers(s *program.Session, root *cobra.Command, whole bool) {
+	servers := commands{
+		"demo":      newDemoCommand,
+		"gate":      newGateCommand,
+		"attestor":  attestorcmd.NewCommand,
+		"coalition": coalitioncmd.NewCommand,
+		"connector": connectorcmd.NewCommand,
+	}
+	servers.addTo(root, s, whole)
+
+	if bench, rest, _ := root.Find([]string{"bench"}); len(rest) == 0 {
+		bench.AddCommand(holdersbench.NewMembersCommand(s), holdersbench.NewCustomersCommand(s))
+	}
+}
+
+func newGateCommand(s *program.Session) *cobra.Command {
+	return gatecmd.NewCommand(s, gateinitcmd.NewCommand(s))
+}
+
+func newDemoCommand(s *program.Session) *cobra.Command {
+	return democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
 		return again(ctx, s, stdout, args...)
 	})
-	gate := gatecmd.NewCommand(s, gateinitcmd.NewCommand(s))
-	root.AddCommand(demo, gate, attestorcmd.NewCommand(s), coalitioncmd.NewCommand(s), connectorcmd.NewCommand(s))
-
-	bench, _, _ := root.Find([]string{"bench"})
-	bench.AddCommand(holdersbench.NewMembersCommand(s), holdersbench.NewCustomersCommand(s))
 }
 
 func walletHostCommands(s *program.Session) []*cobra.Command {

@@ -24,8 +24,8 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 
 	s := &program.Session{}
 	servers := new(cobra.Command)
-	servers.AddCommand(serverCommands(s)...)
-	addApplicationServers(s, servers)
+	serverCommands().addTo(servers, s, true)
+	addApplicationServers(s, servers, true)
 	for _, commands := range [][]*cobra.Command{servers.Commands(), walletHostCommands(s)} {
 		var names []string
 		for _, c := range commands {
@@ -43,10 +43,8 @@ func TestRegistryBuildListsAllApplicationCommands(t *testing.T) {
 	t.Parallel()
 	s := &program.Session{}
 	root := new(cobra.Command)
-	root.AddCommand(serverCommands(s)...)
-	for _, build := range clientCommands {
-		root.AddCommand(build(s))
-	}
+	serverCommands().addTo(root, s, true)
+	clientCommands.addTo(root, s, true)
 
 	own := map[*cobra.Command][]*cobra.Command{root: slices.Clone(root.Commands())}
 	for _, group := range root.Commands() {

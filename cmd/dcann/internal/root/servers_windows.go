@@ -15,21 +15,27 @@ const (
 	walletHostNames = "files serve"
 )
 
-func serverCommands(*program.Session) []*cobra.Command { return absent(serverNames) }
+func serverCommands() commands {
+	all := commands{}
+	for _, c := range absent(serverNames) {
+		all[c.Name()] = func(*program.Session) *cobra.Command { return c }
+	}
+	return all
+}
 
-func addApplicationServers(*program.Session, *cobra.Command) {} // serverNames has them
+func addApplicationServers(*program.Session, *cobra.Command, bool) {} // serverNames has them
 
 func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 
 // absent returns commands that say where they can be had, whatever their arguments are.
-func absent(names string) (commands []*cobra.Command) {
+func absent(names string) (all []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
 		return errtag.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
 			"run it on Linux, in WSL or on macOS", c.CommandPath())
 	}
 	for name := range strings.FieldsSeq(names) {
-		commands = append(commands, &cobra.Command{Use: name, Short: "(only on Linux and macOS)",
+		all = append(all, &cobra.Command{Use: name, Short: "(only on Linux and macOS)",
 			DisableFlagParsing: true, PersistentPreRunE: refuse, RunE: refuse})
 	}
-	return commands
+	return all
 }
