@@ -31,9 +31,11 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.Profile, now time.
 
 	var finding string
 	switch {
+	case registry.Country(o.Country).UserAssigned(): // a trial needs no backups
+		return
 	case o.LastBackup != nil && now.Sub(o.LastBackup.Time.Millis().Time()) > maxBackupHours*time.Hour:
 		finding = fmt.Sprintf("the last backup is over %d hours old", maxBackupHours)
-	case o.LastBackup == nil && !registry.Country(o.Country).UserAssigned():
+	case o.LastBackup == nil:
 		finding = "no backup is known"
 	default:
 		return

@@ -27,7 +27,7 @@ func TestStatusJudgesNewestBackup(t *testing.T) {
 		"none":             {country: "fr", n1: none, n2: none, note: "no backup is known: take one"},
 		"only changes":     {country: "fr", n1: &peerrpc.BackupTimes{Changes: now.Unix()}, n2: none, note: "no backup is known"},
 		"none in a test":   {country: "xa", n1: none, n2: none},
-		"old in a test":    {country: "xa", n1: none, n2: aged(31 * time.Hour), last: "n2", warning: "over 30 hours"},
+		"old in a test":    {country: "xa", n1: none, n2: aged(31 * time.Hour), last: "n2"},
 	} {
 		o := wire.Overview{Country: tt.country, Nodes: []wire.NodeStatus{{Name: "n1"}, {Name: "n2"}}}
 		addBackups(&o, map[string]peerrpc.Profile{"n1": {Backups: tt.n1}, "n2": {Backups: tt.n2}}, now)
