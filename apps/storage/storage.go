@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"syscall"
 )
 
 var (
@@ -23,6 +24,16 @@ var (
 	// ErrReadOnly comes with ErrUnavailable if the server answers, but was set to refuse writes. Its operator must act.
 	ErrReadOnly = errors.New("the database is read-only")
 )
+
+// MarkFull wraps a local file's out-of-space error with ErrFull. It also compares the text, since bbolt wraps only some errors.
+func MarkFull(err error) error {
+	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
+		if errors.Is(err, full) || err != nil && strings.HasSuffix(err.Error(), full.Error()) {
+			return fmt.Errorf("%w: %w", ErrFull, err)
+		}
+	}
+	return err
+}
 
 // NewerFormatError returns the error for a store that a newer release has written. known is this release's format.
 func NewerFormatError(found, known int) error {

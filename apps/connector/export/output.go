@@ -210,7 +210,7 @@ func (s *spool) Write(p []byte) (n int, err error) {
 			if s.file, err = os.CreateTemp(filepath.Dir(s.beside), filepath.Base(s.beside)+".spool*"); err != nil {
 				return 0, err
 			}
-			os.Remove(s.file.Name()) // unlink early where the OS allows it, so that a crash leaves no customer data
+			os.Remove(s.file.Name()) // so that a crash leaves no customer data
 		}
 		if _, err := s.memory.WriteTo(s.file); err != nil {
 			return 0, err
@@ -233,7 +233,6 @@ func (s *spool) reset() {
 	s.memory.Reset()
 	if s.file != nil {
 		s.file.Close()
-		os.Remove(s.file.Name())
 		s.file = nil
 	}
 }

@@ -2,11 +2,9 @@ package upstream
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"syscall"
 
 	"github.com/dcann/dcann/apps/storage"
 )
@@ -27,11 +25,8 @@ func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
 	}
 
 	whole, size, err := spoolToFile(dir, io.MultiReader(&head, body))
-	if errors.Is(err, syscall.ENOSPC) {
-		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
-	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", err)
+		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", storage.MarkFull(err))
 	}
 	return whole, size, nil
 }
@@ -42,23 +37,15 @@ func spoolToFile(dir string, r io.Reader) (io.ReadCloser, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	_ = os.Remove(f.Name()) // so that a crash leaves nothing; Windows refuses while the file is open
+	_ = os.Remove(f.Name()) // so that a crash leaves nothing
 
 	size, err := io.Copy(f, r)
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
 	}
 	if err != nil {
-		_ = spooled{f}.Close()
+		_ = f.Close()
 		return nil, 0, err
 	}
-	return spooled{f}, size, nil
-}
-
-// spooled is a temporary file that is removed when it is closed.
-type spooled struct{ *os.File }
-
-func (s spooled) Close() error {
-	defer os.Remove(s.Name())
-	return s.File.Close()
+	return f, size, nil
 }

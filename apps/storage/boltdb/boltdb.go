@@ -12,7 +12,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -23,6 +22,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/dcann/dcann/apps/storage"
+	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/memory"
 )
 
@@ -73,12 +73,12 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("%s is in use by another process: stop that process first", path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
+		return nil, fmt.Errorf("open %s: %w", path, storage.MarkFull(err))
 	}
 
 	db.NoFreelistSync = false // a new file gets its freelist
 	if err := prepare(db); err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", path, storage.MarkFull(err)), db.Close())
 	}
 
 	s := &Store{db: db}
@@ -90,9 +90,6 @@ func Open(path string) (*Store, error) {
 // readers, so a long Snapshot would block the writers. The mapping is therefore far larger than the file: 64 GiB or four
 // times the file's size. That costs only address space, and no memory.
 func mapSize(path string) int {
-	if runtime.GOOS == "windows" { // Windows would grow the file to this size
-		return 0
-	}
 	size := int64(64 << 30)
 	if info, err := os.Stat(path); err == nil {
 		size = max(size, 4*info.Size())
@@ -116,7 +113,7 @@ func prepare(db *bolt.DB) error {
 		return err
 	}
 
-	if err := syncDir(filepath.Dir(db.Path())); err != nil {
+	if err := durable.SyncDir(filepath.Dir(db.Path())); err != nil {
 		return err
 	}
 	return db.Update(func(tx *bolt.Tx) error {
@@ -144,17 +141,6 @@ func checkFormat(tx *bolt.Tx) error {
 		return errors.New("the file is not the store of a gate")
 	}
 	return nil
-}
-
-func syncDir(path string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // View runs fn on one consistent state.

@@ -36,7 +36,7 @@ const (
 	minFreeBytes = 4 << 20
 
 	// fullDiskTime is how long the disk also counts as full after a failed commit. The free space does not show a user's
-	// quota, and is unknown on Windows.
+	// quota.
 	fullDiskTime = 10 * time.Minute
 )
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -44,7 +42,7 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	// For example, the error "revoked already" is true only once that revocation is committed.
 	<-g.done
 	if g.err != nil {
-		return fmt.Errorf("write rows: %w", markFull(g.err))
+		return fmt.Errorf("write rows: %w", storage.MarkFull(g.err))
 	}
 	return err
 }
@@ -63,7 +61,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	}
 
 	if s.lacksFreelist.Load() && time.Since(s.failedAt) < failurePause && !s.closing {
-		return nil, fmt.Errorf("write rows: %w", markFull(s.failure))
+		return nil, fmt.Errorf("write rows: %w", storage.MarkFull(s.failure))
 	}
 
 	if s.open == nil {
@@ -119,15 +117,4 @@ func (s *Store) commitIfLast() {
 		return
 	}
 	s.lacksFreelist.Store(s.db.NoFreelistSync)
-}
-
-// markFull wraps an out-of-space error with storage.ErrFull. It compares the error's text, because bbolt wraps only some
-// errors.
-func markFull(err error) error {
-	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
-		if strings.HasSuffix(err.Error(), full.Error()) {
-			return fmt.Errorf("%w: %w", storage.ErrFull, err)
-		}
-	}
-	return err
 }

@@ -5,12 +5,10 @@ import (
 	"context"
 	"crypto/md5"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path"
-	"syscall"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/s3"
@@ -108,9 +106,9 @@ func (s *Store) takeBuffer() (*buffer, error) {
 	default:
 		var err error
 		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
-			return nil, markFull(err)
+			return nil, storage.MarkFull(err)
 		}
-		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing; Windows refuses while the file is open
+		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing
 	}
 	return b, nil
 }
@@ -120,7 +118,6 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 	switch {
 	case b.file != nil:
 		_ = b.file.Close()
-		_ = os.Remove(b.file.Name())
 	case sent:
 		s.memory <- b.memory
 	default: // the transport may still read the memory of a failed request, so the next upload must allocate anew
@@ -142,12 +139,6 @@ func (b *buffer) fill(r io.Reader) (s3.Part, error) {
 	if b.file != nil {
 		from = b.file
 	}
-	return s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}, markFull(err)
-}
-
-func markFull(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return fmt.Errorf("%w: %w", storage.ErrFull, err)
-	}
-	return err
+	part := s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}
+	return part, storage.MarkFull(err)
 }

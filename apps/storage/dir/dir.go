@@ -21,7 +21,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/internal/disk"
@@ -61,7 +60,7 @@ var errNotRegular = errors.New("the path is not a regular file")
 func Open(dir string) (*Store, error) {
 	s := &Store{folders: map[string]folder{}}
 	if err := s.open(dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, markFull(err)), s.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, storage.MarkFull(err)), s.Close())
 	}
 	return s, nil
 }
@@ -177,7 +176,7 @@ func (s *Store) ID(ctx context.Context) (string, error) {
 
 	created := rand.Text()
 	if err := s.write(ctx, "id", strings.NewReader(created)); err != nil {
-		return "", fmt.Errorf("cannot write to %s: %w", s.root.Name(), markFull(err))
+		return "", fmt.Errorf("cannot write to %s: %w", s.root.Name(), storage.MarkFull(err))
 	}
 	return created, syncDir(s.root.Open("."))
 }
@@ -189,12 +188,12 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	}
 
 	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
-		return fmt.Errorf("cannot write blob %s: %w", name, markFull(err))
+		return fmt.Errorf("cannot write blob %s: %w", name, storage.MarkFull(err))
 	}
 
 	folder := s.folders[name[:1]]
 	if err := syncDir(folder.Open(".")); err != nil {
-		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, markFull(err)), folder.Remove(name))
+		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, storage.MarkFull(err)), folder.Remove(name))
 	}
 	return nil
 }
@@ -326,14 +325,6 @@ func (s *Store) Close() (err error) {
 	}
 	if s.root != nil {
 		err = errors.Join(err, s.root.Close())
-	}
-	return err
-}
-
-// markFull wraps an out-of-space error with storage.ErrFull.
-func markFull(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
-		return fmt.Errorf("%w: %w", storage.ErrFull, err)
 	}
 	return err
 }

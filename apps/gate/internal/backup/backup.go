@@ -62,7 +62,6 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDi
 	if err != nil {
 		return err
 	}
-	defer os.Remove(names.Name())
 	defer names.Close()
 
 	out := frames.NewWriter(w, backupMagic)
@@ -84,7 +83,7 @@ func createTemp(dirs []string) (*os.File, error) {
 	for _, dir := range dirs {
 		file, err := os.CreateTemp(dir, "dcann-gate-backup-")
 		if err == nil {
-			_ = os.Remove(file.Name()) // so that a crash leaves nothing; on Windows, Write removes it
+			_ = os.Remove(file.Name()) // so that a crash leaves nothing
 			return file, nil
 		}
 		failures = append(failures, err)

@@ -56,7 +56,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
 
-	// The lock is on a separate file, because on Windows a lock would keep others from reading the journal.
+	// Gates of all releases lock this file, and not the journal itself.
 	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)

@@ -51,7 +51,7 @@ func (s *Spool) spill() (err error) {
 		if s.file, err = os.CreateTemp(s.Dir, "dcann-gate-spool-"); err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing; on Windows, Close removes it
+		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing
 	}
 
 	for part, buffer := range s.buffers {
@@ -89,10 +89,9 @@ func eachLine(text []byte, fn func(line string) error) error {
 	return nil
 }
 
-// Close removes the temporary file.
+// Close frees the temporary file.
 func (s *Spool) Close() {
 	if s.file != nil {
 		_ = s.file.Close() // its content is no longer needed
-		_ = os.Remove(s.file.Name())
 	}
 }

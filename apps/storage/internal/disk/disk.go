@@ -1,5 +1,4 @@
-//go:build linux || darwin || freebsd
-
+// Package disk reads the free space of a file system, for the stores that use local files.
 package disk
 
 import (
