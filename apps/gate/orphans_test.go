@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/apps/gate/upstream"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -107,7 +108,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	if random := strings.Repeat("2", 26); c.Blobs != nil {
 		s.noError(c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
 	} else {
-		s.noError(c.Upstream.Create(ctx, "s/"+random+"/unknown", "", strings.NewReader("x")))
+		_, _, err := c.Upstream.Put(ctx, "s/"+random+"/", "unknown", upstream.Upload{Body: strings.NewReader("x"), Size: 1})
+		s.noError(err)
 	}
 
 	// Restore only the rows, and erase Alice and Carol.

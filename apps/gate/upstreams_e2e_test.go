@@ -38,7 +38,8 @@ func TestUpstreamContract(t *testing.T) {
 			}
 
 			// The gate gets the folder vault/, so that the test can remove it later.
-			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
+			_, _, err := whole.Put(t.Context(), "vault/", "made", upstream.Upload{Body: strings.NewReader("x"), Size: 1})
+			storagetest.Must(t, err)
 			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
 
 			// A Solid server gets a check of its Turtle listing instead of the checks of shapes (types of records).

@@ -1,7 +1,6 @@
 package upstream
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,10 +32,9 @@ const unknownType = "application/octet-stream"
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
-// Forward proxies a GET, HEAD, PUT or DELETE for path to the upstream, and streams the response to w. It ignores r's URL. An
-// error status that the client has caused, such as 404 or 412, is passed on without the upstream's body. If the upstream
-// answers 404 for its root too, it is broken, and Forward returns an error instead. A forwarded PUT or DELETE gets none of
-// the checks that the methods Put and Delete make.
+// Forward proxies a GET or HEAD for path to the upstream, and streams the response to w. It ignores r's URL. An error status
+// that the client has caused, such as 404 or 412, is passed on without the upstream's body. If the upstream answers 404 for
+// its root too, it is broken, and Forward returns an error instead.
 //
 // If Forward returns an error, it has not written to w. If the transfer fails later, it panics with http.ErrAbortHandler, as
 // httputil.ReverseProxy does, so that no client mistakes a partial response for a complete one.
@@ -44,44 +42,28 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	if err := CheckPath(path); err != nil {
 		return err
 	}
-
-	up := request{method: r.Method, path: path, header: make(http.Header, 4)}
-	copyHeaders(up.header, r.Header, requestHeaders)
-	switch r.Method {
-	case http.MethodGet, http.MethodHead, http.MethodDelete:
-	case http.MethodPut:
-		if isFolder(path) {
-			return errFolderName
-		}
-		if err := v.makeFolder(r.Context(), parent(path)); err != nil {
-			return err
-		}
-		up.header.Set("Content-Type", cmp.Or(r.Header.Get("Content-Type"), unknownType))
-		up.body = r.Body
-		up.length = r.ContentLength
-	default:
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return fmt.Errorf("%w: the method %.20q is not passed to the upstream", errors.ErrUnsupported, r.Method)
 	}
 
+	up := request{method: r.Method, path: path, header: make(http.Header, 4)}
+	copyHeaders(up.header, r.Header, requestHeaders)
 	resp, err := v.send(r.Context(), up)
 	if err != nil {
 		return err
 	}
 
 	status := resp.StatusCode
-	if succeeded(status) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+	if succeeded(status) {
 		defer resp.Body.Close()
 		return stream(w, resp)
 	}
 
 	discard(resp)
-	if !succeeded(status) && status != http.StatusNotModified {
+	if status != http.StatusNotModified {
 		if status, err = v.statusForClient(r.Context(), up, status); err != nil {
 			return err
 		}
-	}
-	if status == http.StatusResetContent { // Solid's response to a write, which other clients do not expect
-		status = http.StatusNoContent
 	}
 	copyHeaders(w.Header(), resp.Header, responseHeaders)
 	w.WriteHeader(status)
@@ -97,9 +79,8 @@ func (v *Vault) statusForClient(ctx context.Context, r request, status int) (int
 
 	// If a client reads "a" and the upstream has the folder "a/", servers answer with a redirect, 405 or 501. If PROPFIND
 	// confirms that it is a folder, tell the client that there is no such file.
-	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
-	if reading && oddForAFile && !isFolder(r.path) {
+	if oddForAFile && !isFolder(r.path) {
 		if davStatus, _ := v.status(ctx, propfindRequest(r.path+"/")); davStatus == http.StatusMultiStatus {
 			return http.StatusNotFound, nil
 		}

@@ -35,6 +35,20 @@ func newVault(t testing.TB, base string, o Options) *Vault {
 	return v
 }
 
+// withCredential returns options with a file that has this credential.
+func withCredential(t *testing.T, credential string) Options {
+	path := filepath.Join(t.TempDir(), "credential")
+	must(t, os.WriteFile(path, []byte(credential), 0o600))
+	return Options{AuthorizationFile: path}
+}
+
+// put stores a text file of unknown size.
+func put(t *testing.T, v *Vault, path string, body io.Reader) error {
+	dir := parent(path)
+	_, _, err := v.Put(t.Context(), dir, path[len(dir):], Upload{Body: body, Size: -1, Type: "text/plain"})
+	return err
+}
+
 // forward sends a request through v.Forward. headers has names and values in turn.
 func forward(v *Vault, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
 	w := httptest.NewRecorder()
@@ -66,7 +80,7 @@ func TestWebDAV(t *testing.T) {
 	})
 
 	// The credential has a byte order mark and a CRLF, as a Windows editor saves it. Both must be ignored.
-	checkAllOperations(t, newVault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
+	checkAllOperations(t, newVault(t, base+"/my%20dav", withCredential(t, "\ufeffBearer gate\r\n")))
 	if _, err := newVault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
 		t.Errorf("List without the credential: got %v, want an error about the credential", err)
 	}
@@ -106,8 +120,8 @@ func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 	if left, _ := os.ReadDir(filepath.Join(root, "s")); len(items) > 0 || len(left) != 1 || left[0].Name() != recent {
 		t.Errorf("listed %v, left %v; want nothing listed, and only the recent file left", items, left)
 	}
-	if err := v.Create(t.Context(), "s/"+old, "", http.NoBody); !errors.Is(err, ErrPath) {
-		t.Errorf("Create under a scratch name: got %v, want ErrPath", err)
+	if err := put(t, v, "s/"+old, http.NoBody); !errors.Is(err, ErrPath) {
+		t.Errorf("Put under a scratch name: got %v, want ErrPath", err)
 	}
 }
 
@@ -134,9 +148,9 @@ func checkAllOperations(t *testing.T, v *Vault) {
 	const odd = "a b;c?d#e%2Ff+ü&:.txt"
 	list("s/k/")
 	wantStatus(t, v, 404, "GET", "s/k/"+odd, "")
-	wantStatus(t, v, 201, "PUT", "s/k/"+odd, "0123456789", "Content-Type", "text/plain")
-	wantStatus(t, v, 201, "PUT", "s/k/x y/z/empty", "")
-	wantStatus(t, v, 201, "PUT", "s/other/kept", "1")
+	must(t, put(t, v, "s/k/"+odd, strings.NewReader("0123456789")))
+	must(t, put(t, v, "s/k/x y/z/empty", http.NoBody))
+	must(t, put(t, v, "s/other/kept", strings.NewReader("1")))
 	list("s/k/", odd+" 10", "x y/ 0")
 	list("s/k/x y/z", "empty 0")
 
@@ -151,26 +165,28 @@ func checkAllOperations(t *testing.T, v *Vault) {
 	if w.Body.String() != "234" || w.Header().Get("Content-Range") != "bytes 2-4/10" {
 		t.Errorf("GET of a range: got %q with the headers %v, want 234 as bytes 2-4/10", w.Body, w.Header())
 	}
-	if err := v.Create(t.Context(), "s/k/"+odd, "", strings.NewReader("other")); !errors.Is(err, ErrExists) {
-		t.Errorf("Create of a file that exists: got %v, want ErrExists", err)
+	exists := errors.New("the file exists")
+	conditional := Upload{Body: strings.NewReader("other"), Size: -1, Check: func(*File) error { return exists }}
+	if _, _, err := v.Put(t.Context(), "s/k/", odd, conditional); !errors.Is(err, exists) {
+		t.Errorf("Put with a precondition that fails: got %v, want %v", err, exists)
 	}
 	list("s/k/", odd+" 10", "x y/ 0")
-	wantStatus(t, v, 204, "DELETE", "s/k/"+odd, "")
+	must(t, v.Delete(t.Context(), "s/k/", odd, nil))
 
-	// Concurrent creates race to make the same folders.
+	// Concurrent uploads race to make the same folders.
 	var wg sync.WaitGroup
 	for _, name := range []string{"a", "b", "c", "d"} {
 		wg.Go(func() {
-			if err := v.Create(t.Context(), "s/k/new/deep/"+name, "text/plain", strings.NewReader(name)); err != nil {
-				t.Errorf("concurrent Create of %s: %v", name, err)
+			if err := put(t, v, "s/k/new/deep/"+name, strings.NewReader(name)); err != nil {
+				t.Errorf("concurrent Put of %s: %v", name, err)
 			}
 		})
 	}
 	wg.Wait()
 	tooLarge := errors.New("too large")
 	broken := io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), iotest.ErrReader(tooLarge))
-	if err := v.Create(t.Context(), "s/k/broken/e", "", broken); !errors.Is(err, tooLarge) {
-		t.Errorf("Create with a body that fails: got %v, want %v", err, tooLarge)
+	if err := put(t, v, "s/k/broken/e", broken); !errors.Is(err, tooLarge) {
+		t.Errorf("Put with a body that fails: got %v, want %v", err, tooLarge)
 	}
 	list("s/k/new/deep/", "a 1", "b 1", "c 1", "d 1")
 

@@ -29,6 +29,7 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/retry"
+	"github.com/dcann/dcann/internal/silence"
 )
 
 // DefaultTimeout is the default of Options.Timeout.
@@ -43,17 +44,13 @@ var (
 	// ErrPath says that a path is not clean, or contains a name that has a special meaning to the upstream. It is the
 	// client's fault, and no request was sent.
 	ErrPath = errors.New("this name cannot be used in the vault")
-	// ErrExists says that Create found a file.
-	ErrExists = errors.New("the file exists")
 	// ErrTimeout says that the upstream made no progress for Options.Timeout.
 	ErrTimeout = errors.New("the vault does not answer: its upstream storage server timed out")
 )
 
 // Options configures a Vault. All fields are optional.
 type Options struct {
-	// Authorization is the gate's own credential, as the value of that header.
-	Authorization string
-	// AuthorizationFile replaces Authorization by the content of a file, which is read again when it changes.
+	// AuthorizationFile has the gate's own credential, as the value of that header. It is read again when it changes.
 	AuthorizationFile string
 	// Transport defaults to one that keeps many idle connections and uses no proxy.
 	Transport http.RoundTripper
@@ -127,16 +124,15 @@ func (o Options) watchCredential() (*pemfile.Watched[string], error) {
 }
 
 func (o Options) readCredential() (string, error) {
-	credential := o.Authorization
-	if o.AuthorizationFile != "" {
-		text, err := input.ReadFile(o.AuthorizationFile, maxCredential)
-		if err != nil {
-			return "", fmt.Errorf("upstream-auth-file: %w", err)
-		}
-		credential = string(text)
+	if o.AuthorizationFile == "" {
+		return "", nil
+	}
+	text, err := input.ReadFile(o.AuthorizationFile, maxCredential)
+	if err != nil {
+		return "", fmt.Errorf("upstream-auth-file: %w", err)
 	}
 
-	credential = strings.TrimSpace(strings.TrimPrefix(credential, "\ufeff")) // an editor may add a byte order mark
+	credential := strings.TrimSpace(string(text))
 	if strings.ContainsFunc(credential, unicode.IsControl) || !utf8.ValidString(credential) {
 		return "", errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
 	}
@@ -211,28 +207,23 @@ func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error)
 		r.header["Authorization"] = []string{credential}
 	}
 
-	ctx, idle := newIdleTimer(ctx, v.options.Timeout)
+	body := &upload{from: r.body}
 	req := &http.Request{Method: r.method, URL: v.urlOf(r.path), Header: r.header}
 	if r.body != nil && r.length != 0 {
-		idle.upload = &upload{idleTimer: idle, from: r.body}
-		req.Body = idle.upload
+		req.Body = io.NopCloser(body)
 		req.ContentLength = r.length
 	} else {
 		// With this key, net/http retries a request of any method if its idle connection was closed. A nil value is not sent.
 		r.header["Idempotency-Key"] = nil
 	}
 
-	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
+	transport := silence.Idle{Next: v.options.Transport, Limit: v.options.Timeout, Stalled: ErrTimeout}
+	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		bodyErr := idle.end()
-		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(bodyErr, err))
+		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(body.end(), err))
 	}
 
-	idle.timer.Stop()
-	resp.Body = &download{idleTimer: idle, from: resp.Body}
+	resp.Body = responseBody{resp.Body, body}
 	return resp, nil
 }
 

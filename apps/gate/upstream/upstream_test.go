@@ -33,7 +33,7 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 
 		w.Header()["Content-Type"] = nil
 		fmt.Fprint(w, "<html>")
-	})+"/root/", Options{Authorization: "Bearer gate"})
+	})+"/root/", withCredential(t, "Bearer gate"))
 
 	headers := []string{"If-Match", "caller"}
 	for _, name := range []string{
@@ -72,20 +72,21 @@ func TestRefusedPaths(t *testing.T) {
 		"s/.htaccess", strings.Repeat("a/", 2000) + "a",
 	} {
 		_, get := forward(v, "GET", path, "")
-		_, put := forward(v, "PUT", path, "x")
 		_, list := v.List(t.Context(), path)
-		for _, err := range []error{get, put, list, v.Create(t.Context(), path, "", http.NoBody), v.RemoveAll(t.Context(), path)} {
+		for _, err := range []error{get, list, put(t, v, path, http.NoBody), v.RemoveAll(t.Context(), path)} {
 			if !errors.Is(err, ErrPath) {
 				t.Errorf("path %.30q: got %v, want ErrPath", path, err)
 			}
 		}
 	}
 
-	if _, err := forward(v, "PUT", "s/folder/", "x"); !errors.Is(err, ErrPath) {
+	if err := put(t, v, "s/folder/", http.NoBody); !errors.Is(err, ErrPath) {
 		t.Errorf("PUT of a folder: got %v, want ErrPath", err)
 	}
-	if _, err := forward(v, "MOVE", "s/a", ""); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("MOVE: got %v, want ErrUnsupported", err)
+	for _, method := range []string{"PUT", "DELETE", "MOVE"} {
+		if _, err := forward(v, method, "s/a", ""); !errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("%s: got %v, want ErrUnsupported", method, err)
+		}
 	}
 }
 
@@ -97,7 +98,7 @@ func TestRefusedSettings(t *testing.T) {
 		}
 	}
 
-	if _, err := New("https://v", Options{Authorization: "a\nhunter2"}); err == nil || strings.Contains(err.Error(), "hunter2") {
+	if _, err := New("https://v", withCredential(t, "a\nhunter2")); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("credential of two lines: got %v, want an error without the credential", err)
 	}
 }
@@ -118,7 +119,7 @@ func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	passed := []int{404, 409, 412, 416}
 	for _, code := range append([]int{207, 301, 302, 307, 308, 401, 403, 407, 500, 503, 507}, passed...) {
 		status.Store(int64(code))
-		for _, method := range []string{"GET", "PUT", "DELETE"} {
+		for _, method := range []string{"GET", "HEAD"} {
 			w, err := forward(v, method, "s/a", "x")
 			if wantPassed := slices.Contains(passed, code); (err == nil) != wantPassed {
 				t.Errorf("%s, status %d: got error %v, want the status passed on: %t", method, code, err, wantPassed)
@@ -189,9 +190,9 @@ func TestPlainStore(t *testing.T) {
 	}), Options{})
 
 	must(t, v.Ping(t.Context()))
-	must(t, v.Create(t.Context(), "s/a", "", strings.NewReader("a")))
-	if err := v.Create(t.Context(), "s/b", "", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
-		t.Errorf("Create in a full store: got %v, want ErrFull", err)
+	must(t, put(t, v, "s/a", strings.NewReader("a")))
+	if err := put(t, v, "s/b", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
+		t.Errorf("Put in a full store: got %v, want ErrFull", err)
 	}
 
 	wantStatus(t, v, 404, "GET", "s/b", "")
@@ -240,10 +241,8 @@ func TestTimeout(t *testing.T) {
 			t.Errorf("slow server: got %q, want all 10 bytes", w.Body)
 		}
 
-		r := httptest.NewRequest("PUT", "/", nil)
-		r.Body = io.NopCloser(slowly("abc", time.Hour, r))
-		r.ContentLength = 3
-		if err := v.Forward(httptest.NewRecorder(), r, "file"); err != nil {
+		slowCaller := slowly("abc", time.Hour, httptest.NewRequest("PUT", "/", nil))
+		if err := v.write(t.Context(), putRequest("file", "", slowCaller, 3)); err != nil {
 			t.Errorf("slow caller: got %v, want success", err)
 		}
 	})

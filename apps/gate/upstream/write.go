@@ -91,23 +91,6 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	return file, created, err
 }
 
-// Create writes a file that does not exist yet, or returns ErrExists. An error of body is returned wrapped.
-func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Reader) error {
-	dir := parent(path)
-	mustBeNew := func(old *File) error {
-		if old != nil {
-			return ErrExists
-		}
-		return nil
-	}
-
-	_, _, err := v.Put(ctx, dir, path[len(dir):], Upload{Body: body, Size: -1, Type: contentType, Check: mustBeNew})
-	if errors.Is(err, vault.Precondition) {
-		return ErrExists
-	}
-	return err
-}
-
 var (
 	errFolderName      = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
 	errWriteNotFound   = errors.New("the upstream storage server answered a write with 404")

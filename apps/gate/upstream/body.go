@@ -1,0 +1,51 @@
+package upstream
+
+import (
+	"io"
+	"io/fs"
+	"sync"
+)
+
+// upload is the body of a request to the upstream. It reads from the body of the request that the gate's client has sent.
+//
+// If the upstream answers early, the HTTP transport may keep reading after the gate's handler has returned, and net/http
+// forbids that. So end makes further reads fail.
+type upload struct {
+	mu    sync.Mutex // held during a Read, so that end waits for it
+	from  io.Reader
+	err   error
+	ended bool
+}
+
+func (u *upload) Read(p []byte) (int, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.ended {
+		return 0, fs.ErrClosed
+	}
+
+	n, err := u.from.Read(p)
+	if err != nil && err != io.EOF {
+		u.err = err
+	}
+	return n, err
+}
+
+// end detaches the body. It returns the error that reading it had, if any.
+func (u *upload) end() error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.ended = true
+	return u.err
+}
+
+// responseBody ends its request's upload when it is closed.
+type responseBody struct {
+	io.ReadCloser
+	upload *upload
+}
+
+func (b responseBody) Close() error {
+	defer b.upload.end()
+	return b.ReadCloser.Close()
+}
