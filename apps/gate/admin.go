@@ -104,7 +104,7 @@ func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.Rotate
 
 // Promote says that this gate's store, a restored or copied one, replaces the original for good. Until then, the gate's jobs
 // delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the
-// store. It is idempotent, and can take half a minute. The error is ErrBucketInUse if the original still runs.
+// store. It is idempotent, and can take half a minute. It fails if the original still runs.
 func (g *Gate) Promote(ctx context.Context) error { return g.ownership.Promote(ctx) }
 
 // Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums

@@ -104,7 +104,7 @@ type Settings struct {
 	Limits
 
 	// Outage is the maximum age of a proof under which a grant still allows reading, while a country's registry is
-	// unreachable. The maximum is well below KeepKeys, so that whatever can be read can be revoked.
+	// unreachable. The maximum is well below tokens.KeepKeys, so that whatever can be read can be revoked.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
 	// Invitations lets only passports with an invitation become customers.
@@ -151,17 +151,7 @@ type Limits struct {
 	LookupsPerSecond  float64 `default:"5" never:"-1" setting:"rate" help:"rate limit per client address for requests that cause a registry lookup, or never to disable"`
 }
 
-// Lifetimes and maximum ages.
-const (
-	// TokenLife is 5 minutes.
-	TokenLife = tokens.Life
-	// KeepDeleted is the time in the trash, 4 days. It outlasts the three days that a holder has to recover a stolen passport.
-	KeepDeleted = accounts.KeepDeleted
-	// KeepKeys is a day. While a registry is unreachable, its last proof lets a client revoke and list for that long.
-	KeepKeys = tokens.KeepKeys
-
-	day = 24 * time.Hour
-)
+const day = 24 * time.Hour
 
 // complete validates c, and fills in the defaults.
 func (c *Config) complete() error {
@@ -192,7 +182,7 @@ func (c *Config) complete() error {
 	}
 
 	r := &c.Resolver
-	r.MaxStale = KeepKeys
+	r.MaxStale = tokens.KeepKeys
 	r.Backoff = true
 	if r.Timeout == 0 {
 		r.Silence = cmp.Or(r.Silence, 3*time.Second)

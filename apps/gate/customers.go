@@ -42,15 +42,6 @@ type Customers struct {
 	readOnly    rows.ReadOnly
 }
 
-// Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
-func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
-	results, err := cs.InviteAll(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
-	if err != nil {
-		return "", Invitation{}, err
-	}
-	return results[0].Code, results[0].Invitation, results[0].Refusal
-}
-
 // InviteAll issues invitations, which may carry existing folders at the upstream. Whoever redeems such a code gets its folders,
 // as by Gate.AddPlace. It returns a result for each request.
 func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]Invited, error) {

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/backup"
 	"github.com/dcann/dcann/apps/gate/internal/damage"
 	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/storage"
@@ -22,6 +24,25 @@ import (
 )
 
 // This file gives the tests in package gate_test access to the gate's internals.
+
+const (
+	TokenLife   = tokens.Life
+	KeepKeys    = tokens.KeepKeys
+	KeepDeleted = accounts.KeepDeleted
+)
+
+var ErrBucketInUse = ownership.ErrBucketInUse
+
+type RestoredJournal = backup.JournalReport
+
+// Invite issues one invitation without folders.
+func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+	results, err := cs.InviteAll(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
+	if err != nil {
+		return "", Invitation{}, err
+	}
+	return results[0].Code, results[0].Invitation, results[0].Refusal
+}
 
 // bearer opens the token of a request.
 func (g *Gate) bearer(c *call) (tokens.Bearer, error) {

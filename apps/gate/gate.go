@@ -39,9 +39,6 @@ import (
 // had. See Config.AcceptLoss.
 var ErrWrongStore = rollback.ErrWrongStore
 
-// ErrBucketInUse says that a running gate with another store uses the bucket.
-var ErrBucketInUse = ownership.ErrBucketInUse
-
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
 	config Config

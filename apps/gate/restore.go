@@ -12,16 +12,14 @@ import (
 
 // This file has the exported ways to restore a backup, and their options and results.
 
-// The options and the result of a restore or a migration, and a journal that it needed.
+// The options and the result of a restore or a migration.
 type (
-	RestoreOptions  = backup.Options
-	Restored        = backup.Result
-	RestoredJournal = backup.JournalReport
+	RestoreOptions = backup.Options
+	Restored       = backup.Result
 )
 
 // What a restore had of a journal.
 const (
-	JournalLive    = backup.JournalLive
 	JournalCopy    = backup.JournalCopy
 	JournalShort   = backup.JournalShort
 	JournalMissing = backup.JournalMissing
@@ -32,8 +30,8 @@ const (
 // among them, or that is shorter than it was at the backup, all grants are paused until their holders confirm them.
 // Accesses since the backup are forgotten, so they no longer count against a grant's frequency.
 //
-// If a gate has used the bucket, Restore first watches it for half a minute, and returns ErrBucketInUse if that gate still
-// runs. Call Gate.Promote once the restored gate replaces the original.
+// If a gate has used the bucket, Restore first watches it for half a minute, and fails if that gate still runs.
+// Call Gate.Promote once the restored gate replaces the original.
 //
 // After a failure no gate starts on the store, and Restore can be repeated.
 func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {

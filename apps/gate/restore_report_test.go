@@ -58,23 +58,22 @@ func TestRestorePausesUnlessJournalsAreWhole(t *testing.T) {
 
 		for name, test := range map[string]struct {
 			live, copies []io.Reader
-			accept       bool
 			states       string
 			paused       int
 		}{
 			"live":                  {live: readersOf(whole), states: "live"},
-			"missing":               {accept: true, states: "missing", paused: 2},
+			"missing":               {states: "missing", paused: 2},
 			"short":                 {live: readersOf(short), states: "short", paused: 2},
 			"longest counts":        {live: readersOf(short, whole, short), states: "live"},
 			"copy":                  {copies: readersOf(whole), states: "copy", paused: 1},
-			"accepted copy":         {copies: readersOf(atBackup), accept: true, states: "copy"},
-			"accepted short copy":   {copies: readersOf(short), accept: true, states: "short", paused: 2},
+			"accepted copy":         {live: readersOf(atBackup), states: "live"},
+			"short copy":            {copies: readersOf(short), states: "short", paused: 2},
 			"copies beside live":    {live: readersOf(whole), copies: readersOf(short, whole), states: "live"},
 			"copy longer than live": {live: readersOf(atBackup), copies: readersOf(whole), states: "copy", paused: 1},
 			"copy of a new journal": {live: readersOf(whole), copies: readersOf(begunSince), states: "copy live", paused: 1},
 			"copy of a retired one": {live: readersOf(whole), copies: readersOf(retired), states: "live"},
 		} {
-			o := gate.RestoreOptions{Journals: test.live, JournalCopies: test.copies, AcceptCopies: test.accept}
+			o := gate.RestoreOptions{Journals: test.live, JournalCopies: test.copies}
 			restored := must(gate.Restore(t.Context(), bytes.NewReader(backup), s.configWith(noRows).Rows, nil, o))
 			s.equal(name+": journals", journalStates(restored), test.states)
 			s.equal(name+": paused grants", restored.Paused, test.paused)

@@ -67,16 +67,12 @@ type Options struct {
 	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
 	// or a copy that is longer than the file in Journals, it pauses all grants as for a missing journal.
 	JournalCopies []io.Reader
-
-	// AcceptCopies prevents that pause, so a grant that was revoked after a copy was made works again. A copy that is
-	// shorter than its journal was at the backup still counts as missing.
-	AcceptCopies bool
 }
 
 // Restore fills an empty store from a backup, as gate.Restore describes.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
 	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
-		rehearsal: o.Rehearsal, acceptCopies: o.AcceptCopies}
+		rehearsal: o.Rehearsal}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
@@ -157,7 +153,6 @@ type restore struct {
 
 	backup *frames.Reader
 
-	acceptCopies  bool
 	backupJournal string           // the id of the journal whose gate made the backup; empty if unknown
 	journalSizes  map[string]int64 // at the time of the backup, by id
 

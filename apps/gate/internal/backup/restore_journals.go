@@ -113,8 +113,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)
 		}
 
-		accepted := j.State == JournalCopy && r.acceptCopies
-		if j.State != JournalLive && !accepted {
+		if j.State != JournalLive {
 			complete = false
 		}
 	}

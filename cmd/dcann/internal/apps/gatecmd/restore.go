@@ -241,7 +241,7 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	}
 
 	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.Rehearsing}
-	options.Journals, options.JournalCopies = o.plan.OpenJournals(ctx) // AcceptCopies would accept the older ones too
+	options.Journals, options.JournalCopies = o.plan.OpenJournals(ctx)
 
 	lock, err := service.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
 	if err != nil {
