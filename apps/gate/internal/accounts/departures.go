@@ -166,10 +166,9 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, 
 	}
 
 	// Most customers have not changed, so look without a lock first.
-	var changed bool
-	err := s.View(ctx, func(t *rows.Txn) error {
-		_, changed = evaluate(t)
-		return nil
+	changed, err := rows.Query(ctx, s, func(t *rows.Txn) bool {
+		_, changed := evaluate(t)
+		return changed
 	})
 	if err != nil || !changed {
 		return ctx.Err() // one customer's damaged row must not stop the billing of the others

@@ -186,10 +186,9 @@ func (s *Scrub) checkFile(ctx context.Context, v Version, buffer []byte) error {
 
 // addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
 func (s *Scrub) addDigest(ctx context.Context, v Version, sum []byte) error {
-	var holder registry.ID
-	err := s.Store.View(ctx, func(t *rows.Txn) error {
-		_, holder, _ = readVersion(t, v.key, v.File.Blob)
-		return nil
+	holder, err := rows.Query(ctx, s.Store, func(t *rows.Txn) registry.ID {
+		_, holder, _ := readVersion(t, v.key, v.File.Blob)
+		return holder
 	})
 	if err != nil {
 		return err

@@ -383,8 +383,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 
 		prefix := rows.PrefixTrash + string(at.Holder) + "/"
 		found := false
-		const noLimit = 1 << 30
-		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", noLimit) {
+		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", rows.NoLimit) {
 			if e.Value.Path == at.Path && e.Value.Name == at.Name {
 				t.Delete(prefix + e.Key)
 				s.Trash.DropFile(t, at.Holder, e.Value.File)

@@ -36,10 +36,7 @@ const (
 // has mapped the place to an existing folder, such as anna@example.org.
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
-		err = p.Store.View(ctx, func(t *rows.Txn) error {
-			at.Path = t.Folder(at.Path)
-			return nil
-		})
+		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.Folder(at.Path) })
 	}
 	return at, err
 }

@@ -89,16 +89,11 @@ func normalizeMixed(name string) string {
 }
 
 // has implements Backend.
-func (s *BlobBackend) has(ctx context.Context, at rows.Target) (found bool, _ error) {
-	err := s.Store.View(ctx, func(t *rows.Txn) error {
-		if at.Folder() {
-			found = len(rows.Scan[rows.Raw](t, rows.PrefixFile+at.Route(), "", 1)) > 0
-		} else {
-			_, found = t.Bytes(rows.PrefixFile + at.Route())
-		}
-		return nil
-	})
-	return found, err
+func (s *BlobBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+	if at.Folder() {
+		return s.Store.HasRows(ctx, rows.PrefixFile+at.Route())
+	}
+	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.Raw))
 }
 
 // has implements Backend.

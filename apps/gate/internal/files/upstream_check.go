@@ -131,12 +131,7 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 
 // RecordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
 func (u UpstreamFolders) RecordFirstFolders(ctx context.Context) {
-	var first []rows.KeyValue[rows.Place]
-	_ = u.Store.View(ctx, func(t *rows.Txn) error { // a failure is ignored, as in RecordFolder
-		first = rows.Scan[rows.Place](t, rows.PrefixPlace, "", maxFolders)
-		return nil
-	})
-
+	first, _ := rows.Page[rows.Place](ctx, u.Store, rows.PrefixPlace, "", maxFolders) // a failure is ignored, as in RecordFolder
 	for _, e := range first {
 		const expected = true
 		u.RecordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)

@@ -120,13 +120,11 @@ func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int
 func (u UpstreamFolders) trialResult(ctx context.Context, path string) error {
 	r := trialRequest{result: make(chan error, 1)}
 	if path != "" {
-		err := u.Store.View(ctx, func(t *rows.Txn) error {
-			r.folder = t.Folder(path) + "/"
-			return nil
-		})
+		folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(path) })
 		if err != nil {
 			return err
 		}
+		r.folder = folder + "/"
 	}
 
 	select {

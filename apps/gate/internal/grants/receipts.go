@@ -135,16 +135,13 @@ type ReceiptQuery struct {
 }
 
 // List returns a page of a party's receipts. The keys are their cursors.
-func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) (batch []rows.KeyValue[string], _ error) {
-	err := rl.Store.View(ctx, func(t *rows.Txn) error {
-		if q.Backwards {
-			batch = ReceiptsBefore(t, id, q.Before, q.Limit)
-		} else {
-			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
-		}
-		return nil
-	})
-	return batch, err
+func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([]rows.KeyValue[string], error) {
+	if q.Backwards {
+		return rows.Query(ctx, rl.Store, func(t *rows.Txn) []rows.KeyValue[string] {
+			return ReceiptsBefore(t, id, q.Before, q.Limit)
+		})
+	}
+	return rows.Page[string](ctx, rl.Store, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
 }
 
 // AfterAllTimes is the greatest possible result of rows.TimeKey.

@@ -30,8 +30,7 @@ func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
 
 // knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
 func knownJournals(t *rows.Txn) (ids []string) {
-	const noLimit = 1 << 30
-	for _, heartbeat := range rows.Scan[rows.Raw](t, rows.PrefixHeartbeat, "", noLimit) {
+	for _, heartbeat := range rows.Scan[rows.Raw](t, rows.PrefixHeartbeat, "", rows.NoLimit) {
 		ids = append(ids, heartbeat.Key)
 	}
 	return ids

@@ -253,8 +253,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lostSince int64) {
 	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
-	const noLimit = 1 << 30
-	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", noLimit)
+	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", rows.NoLimit)
 	if !t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
 		oldest := slices.MinFunc(heartbeats, func(a, b rows.KeyValue[int64]) int { return int(a.Value - b.Value) })
 		lostSince = oldest.Value

@@ -158,8 +158,7 @@ func StoredStamp(t *rows.Txn, journal string) (stamp int64) {
 // begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
 func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}
-	const noLimit = 1 << 30
-	for _, e := range rows.Scan[int64](t, s.prefix(), "", noLimit) {
+	for _, e := range rows.Scan[int64](t, s.prefix(), "", rows.NoLimit) {
 		stored[e.Key] = e.Value
 	}
 

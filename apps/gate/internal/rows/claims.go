@@ -68,7 +68,7 @@ func (t *Txn) PutClaim(c Claim) {
 
 // ClaimsOf returns the claims that a passport holds.
 func (t *Txn) ClaimsOf(passport registry.ID) (held []Claim) {
-	for _, e := range Scan[Claim](t, PrefixClaim+PassportAlias(passport)+"/", "", 1<<30) {
+	for _, e := range Scan[Claim](t, PrefixClaim+PassportAlias(passport)+"/", "", NoLimit) {
 		if e.Value.IsHeld() {
 			held = append(held, e.Value)
 		}

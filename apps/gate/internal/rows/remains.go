@@ -16,7 +16,7 @@ func remainsKey(alias, folder string) string { return PrefixRemains + alias + "/
 
 // RemainsOf returns a passport's remains, with their folders as keys.
 func (t *Txn) RemainsOf(passport registry.ID) []KeyValue[Remains] {
-	return Scan[Remains](t, remainsKey(PassportAlias(passport), ""), "", 1<<30)
+	return Scan[Remains](t, remainsKey(PassportAlias(passport), ""), "", NoLimit)
 }
 
 // PutRemains records that a folder may still have files of a passport.

@@ -363,7 +363,7 @@ func (t *Txn) PlaceOf(holder registry.ID, path string) (p Place, ok bool) {
 
 // PlacesOf returns all places of a passport, including deleted ones.
 func (t *Txn) PlacesOf(holder registry.ID) (all []Place) {
-	for _, e := range Scan[Raw](t, PrefixHolderPlace+string(holder)+"/", "", 1<<30) {
+	for _, e := range Scan[Raw](t, PrefixHolderPlace+string(holder)+"/", "", NoLimit) {
 		if p := (Place{}); t.Get(PrefixPlace+e.Key, &p) {
 			all = append(all, p)
 		}

@@ -125,6 +125,9 @@ func (t *Txn) DeleteBatch(prefix string) bool {
 // KeyValue is a scanned row. Its key is relative to the scanned prefix.
 type KeyValue[V any] = storage.KeyValue[V]
 
+// NoLimit makes Scan return all rows.
+const NoLimit = 1 << 30
+
 // Scan returns at most n rows with the prefix, starting after the key prefix + after.
 func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
 	return storage.Scan[V](&t.Txn, prefix, after, "", n)

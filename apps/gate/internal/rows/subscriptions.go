@@ -38,8 +38,7 @@ func (t *Txn) Unsubscribe(name grant.Name, c *grant.Content) {
 
 // subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
 func (t *Txn) subscribersOf(at Target) (keys []string) {
-	const noLimit = 1 << 30
-	for _, e := range Scan[Raw](t, prefixSubscriber+at.Path+" ", "", noLimit) {
+	for _, e := range Scan[Raw](t, prefixSubscriber+at.Path+" ", "", NoLimit) {
 		var row Grant
 		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsLive() && row.Content.Shows(at.Name) {
 			keys = append(keys, at.Path+" "+e.Key)
