@@ -28,10 +28,9 @@ type Provider struct {
 	Scopes          []string `flag:"oidc-scope" help:"scopes to request besides openid (default: profile, phone or address, depending on the kind)"`
 	Levels          []string `flag:"oidc-acr" help:"require one of these acr values (default: accept any login)"`
 
-	Client        *http.Client // must have a timeout
-	Secret        string
-	CurrentSecret func() string     // overrides Secret, for a secret that can change; may be nil
-	Key           crypto.Signer     // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
+	Client        *http.Client      // must have a timeout
+	CurrentSecret func() string     // returns the client secret, which can change; may be nil
+	Key           crypto.Signer     // for private_key_jwt, in place of a secret: RSA, P-256 or Ed25519
 	Names         map[string]string // maps our claim names to the identity provider's, where they differ
 }
 
@@ -39,7 +38,7 @@ func (p Provider) secret() string {
 	if p.CurrentSecret != nil {
 		return p.CurrentSecret()
 	}
-	return p.Secret
+	return ""
 }
 
 var standardScopes = map[grant.LinkKind][]string{

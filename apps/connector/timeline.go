@@ -69,7 +69,7 @@ func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup
 		if err := row.read(tx); err != nil || !row.note(t) {
 			return err
 		}
-		return row.write(tx)
+		return storage.PutJSON(tx, keyTimeline, row)
 	})
 	return timeline, row.lastBackup(), err
 }
@@ -108,13 +108,5 @@ func (row *timelineRow) read(r storage.Reader) error {
 // begin makes row a new timeline, and stores it.
 func (row *timelineRow) begin(t storage.Tx) error {
 	*row = timelineRow{ID: rand.Text()}
-	return row.write(t)
-}
-
-func (row *timelineRow) write(t storage.Tx) error {
-	value, err := json.Marshal(row)
-	if err != nil {
-		return err
-	}
-	return t.Put(keyTimeline, value)
+	return storage.PutJSON(t, keyTimeline, row)
 }

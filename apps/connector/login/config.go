@@ -1,7 +1,6 @@
 package login
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -50,10 +49,6 @@ var (
 
 // validate checks the configuration. It does no I/O, so it cannot check the company's accreditation.
 func (c *Config) validate() error {
-	hasStorage := c.Store != nil && c.Rows != nil
-	if c.Company == nil || c.Resolver == nil || !hasStorage {
-		return errors.New("bug in the calling code: login.Config needs Company, Resolver, Store and Rows")
-	}
 	if !issuerForm.MatchString(c.Issuer) {
 		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in lower case", c.Issuer)
 	}
