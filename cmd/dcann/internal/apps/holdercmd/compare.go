@@ -30,21 +30,11 @@ with added noise. DID is the coalition's identifier.`,
 }
 
 func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*compare.Coalition, error) {
-	id, err := coalitionID(typed)
+	id, err := program.ParseID(typed)
 	if err != nil {
 		return nil, err
 	}
 	return p.Coalitions.Fetch(ctx, id)
-}
-
-// coalitionID is program.ParseID, with a message for whoever types the coalition's name.
-func coalitionID(typed string) (registry.ID, error) {
-	id, err := program.ParseID(typed)
-	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
-		err = errtag.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
-			typed)
-	}
-	return id, err
 }
 
 func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
@@ -205,7 +195,7 @@ func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 }
 
 func runCompareWithdraw(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	id, err := coalitionID(opts.args[0])
+	id, err := program.ParseID(opts.args[0])
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package holdercmd
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -32,15 +31,14 @@ func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.L
 	if err != nil {
 		return offers.Listed{}, err
 	}
-	all := listed
-	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
+	listed = slices.DeleteFunc(listed, func(o offers.Listed) bool {
 		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
 	})
 
 	switch len(listed) {
 	case 0:
-		return offers.Listed{}, registry.Errorf(registry.NotFound, "the wallet host lists no offer %.120q%s", name,
-			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
+		return offers.Listed{}, registry.Errorf(registry.NotFound,
+			"the wallet host lists no offer %.120q: dcann offer find --all shows those that it has", name)
 	case 1:
 		return listed[0], checkOffer(s, listed[0], host)
 	}
@@ -48,29 +46,6 @@ func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.L
 		"%d companies have the offer %s: choose one by typing ID@DID, "+
 			"where DID is the field 'companyId' in the output of dcann offer find -o json",
 		len(listed), name)
-}
-
-// nearOffers returns the offers that a name may be a slip for, in its id or else in its domain.
-func nearOffers(name string, all []offers.Listed) (near []string) {
-	id, at, _ := strings.Cut(name, "@")
-	var ids, domains []string
-	for _, o := range all {
-		if at == o.Party.Record.Domain || at == string(o.Company) {
-			ids = append(ids, o.ID)
-		} else if o.ID == id {
-			domains = append(domains, o.Party.Record.Domain)
-		}
-	}
-
-	for _, meant := range input.Nearest(id, ids) {
-		near = append(near, meant+"@"+at)
-	}
-	if ids == nil {
-		for _, meant := range input.Nearest(at, domains) {
-			near = append(near, id+"@"+meant)
-		}
-	}
-	return near
 }
 
 type offerShowOptions struct {

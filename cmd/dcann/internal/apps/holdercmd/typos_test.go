@@ -2,14 +2,10 @@ package holdercmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/apps/coalition/compare"
-	"github.com/dcann/dcann/apps/offers"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 )
 
 // dcann compare answer takes a number in English or continental notation, or a range A..B.
@@ -34,21 +30,6 @@ func TestCompareAnswerParsesTypedInput(t *testing.T) {
 		group, err := typedRanges(q, []string{compare.Value}, []string{compare.Value + "=" + typed})
 		if got := fmt.Sprint(group, err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, expected %s", typed, got, want)
-		}
-	}
-	if _, err := coalitionID("Rent Club"); err == nil || !strings.Contains(err.Error(), "dcann org list") {
-		t.Errorf("a coalition's name in place of its identifier: got %v: expected a hint at dcann org list", err)
-	}
-}
-
-// An offer is named ID@DOMAIN. A typo in either part gets a suggestion, but another word does not.
-func TestMistypedOfferNameGetsSuggestion(t *testing.T) {
-	o := offers.Listed{Offer: new(grant.Offer), Party: new(grant.Party)}
-	o.ID = "ebike"
-	o.Party.Record = &registry.Record{Domain: "shop.example"}
-	for typed, near := range map[string]bool{"ebik@shop.example": true, "ebike@shop.exmple": true, "car@shop.example": false} {
-		if got := nearOffers(typed, []offers.Listed{o}); slices.Contains(got, "ebike@shop.example") != near {
-			t.Errorf("%s: got %v: expected ebike@shop.example to be suggested: %t", typed, got, near)
 		}
 	}
 }

@@ -1,10 +1,8 @@
 package holdercmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -129,22 +127,17 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 
 // hasContent reports whether a local file is the same as a download, which it uses up. Its error is that of the download.
 func hasContent(path string, download *http.Response) (bool, error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || download.ContentLength >= 0 && download.ContentLength != info.Size() {
 		return false, nil
 	}
-	local, err := hostfs.Open(path)
+	here, err := digestOf(path)
 	if err != nil {
 		return false, nil
 	}
-	defer local.Close()
 
-	here, there := sha256.New(), sha256.New()
-	size, err := io.Copy(here, local)
-	if err != nil || download.ContentLength >= 0 && download.ContentLength != size {
-		return false, nil
-	}
-	_, err = io.Copy(there, download.Body)
-	return err == nil && bytes.Equal(here.Sum(nil), there.Sum(nil)), err
+	there, err := digestOfContent(download.Body)
+	return err == nil && here == there, err
 }
 
 // targetOf returns the path for a single download, and whether a file there may be replaced. out is a file or a directory.
