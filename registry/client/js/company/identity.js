@@ -12,18 +12,6 @@ import { check, convertRefusal, DcannError } from './errors.js'
  * @import { RequestOptions } from './types.js'
  */
 
-/** @type {[RegExp, string][]} What people pass in place of a key. The first match counts. */
-const wrongKeys = [
-  [/^\s*$/, 'an empty value: check the variable or file that it comes from'],
-  [/ENCRYPTED/, 'an encrypted key: decrypt it with openssl pkey'],
-  [/OPENSSH PRIVATE KEY/, 'an OpenSSH key: create a PEM key with dcann key new'],
-  [/PRIVATE KEY-----/, 'a damaged key: check that all its lines and line breaks are there'],
-  [/PUBLIC KEY|^\s*(ssh-|ecdsa-|z6Mk|zDn)/, 'a public key: pass the private one'],
-  [/CERTIFICATE/, 'a certificate: pass the private key'],
-  [/^0.{1,3}\p{Cc}/su, 'a DER key: convert it with openssl pkey -inform DER'],
-  [/^\s*([.~/]|\w:\\|file:).*\s*$|^.*\.\w{2,4}\s*$/, 'a path: read the file, and pass its content'],
-]
-
 export class Identity {
   #jwk
   #resolver
@@ -151,8 +139,8 @@ function parseKey(pem) {
     const lines = text.split(/\n|\\n/) // environment variables often have \n for a line break
     key = createPrivateKey(lines.map((line) => line.trim()).join('\n'))
   } catch {
-    const found = wrongKeys.find(([pattern]) => pattern.test(text))?.[1] ?? 'something that is not PEM'
-    throw new DcannError('invalid', `${expected}, but found ${found}`)
+    const label = /-----BEGIN ([A-Z ]{1,40})-----/.exec(text)?.[1]
+    throw new DcannError('invalid', `${expected}, but ${label ? `cannot use this ${label}` : 'found no PEM'}`)
   }
 
   const isSupported = key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1'

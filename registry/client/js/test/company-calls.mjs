@@ -95,21 +95,21 @@ test('a wrong kind of key is named, and not quoted', async (t) => {
   const encrypted = { cipher: 'aes-256-cbc', passphrase: 'secret' }
 
   for (const [found, key] of [
-    ['an empty value', undefined],
-    ['an empty value', Buffer.from('\n')],
-    ['a path', 'keys/sign.pem'],
-    ['a path', '/run/secrets/key'],
-    ['a public key', publicKey.export({ format: 'pem', type: 'spki' })],
-    ['an encrypted key', privateKey.export({ ...pkcs8, ...encrypted })],
-    ['an encrypted key', p256.export({ format: 'pem', type: 'sec1', ...encrypted })],
-    ['an OpenSSH key', signingKey.replaceAll('PRIVATE', 'OPENSSH PRIVATE')],
-    ['a DER key', privateKey.export({ format: 'der', type: 'pkcs8' })],
-    ['a DER key', p256.export({ format: 'der', type: 'pkcs8' })],
-    ['a damaged key', signingKey.slice(0, 60)],
-    ['a key of another algorithm', generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export(pkcs8)],
-    ['something that is not PEM', signingKey.split('\n')[1]],
+    ['found no PEM', undefined],
+    ['found no PEM', Buffer.from('\n')],
+    ['found no PEM', 'keys/sign.pem'],
+    ['found no PEM', '/run/secrets/key'],
+    ['cannot use this PUBLIC KEY', publicKey.export({ format: 'pem', type: 'spki' })],
+    ['cannot use this ENCRYPTED PRIVATE KEY', privateKey.export({ ...pkcs8, ...encrypted })],
+    ['cannot use this EC PRIVATE KEY', p256.export({ format: 'pem', type: 'sec1', ...encrypted })],
+    ['cannot use this OPENSSH PRIVATE KEY', signingKey.replaceAll('PRIVATE', 'OPENSSH PRIVATE')],
+    ['found no PEM', privateKey.export({ format: 'der', type: 'pkcs8' })],
+    ['found no PEM', p256.export({ format: 'der', type: 'pkcs8' })],
+    ['cannot use this PRIVATE KEY', signingKey.slice(0, 60)],
+    ['found a key of another algorithm', generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export(pkcs8)],
+    ['found no PEM', signingKey.split('\n')[1]],
   ]) {
-    const message = new RegExp(`private key, but found ${found}(: [a-zA-Z ,-]+)?$`)
+    const message = new RegExp(`private key, but ${found}(: [a-zA-Z ,-]+)?$`)
     assert.throws(() => new Company({ ...options, signingKey: key }), { reason: 'invalid', message })
   }
 })

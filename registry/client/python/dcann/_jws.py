@@ -19,18 +19,6 @@ BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 ED25519_PREFIX = b"\xed\x01"
 P256_PREFIX = b"\x80\x24"
 
-# What people pass in place of a key. The first match counts.
-WRONG_KEYS = {
-    r"^\s*$": "an empty value: check the variable or file that it comes from",
-    r"ENCRYPTED": "an encrypted key: decrypt it with openssl pkey",
-    r"OPENSSH PRIVATE KEY": "an OpenSSH key: create a PEM key with dcann key new",
-    r"PRIVATE KEY-----": "a damaged key: check that all its lines and line breaks are there",
-    r"PUBLIC KEY|^\s*(ssh-|ecdsa-|z6Mk|zDn)": "a public key: pass the private one",
-    r"CERTIFICATE": "a certificate: pass the private key",
-    r"(?s)^0.{1,3}[\x00-\x1f]": "a DER key: convert it with openssl pkey -inform DER",
-    r"^\s*([.~/]|\w:\\|file:).*\s*$|^.*\.\w{2,4}\s*$": "a path: read the file, and pass its content",
-}
-
 
 def to_base64(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
@@ -111,8 +99,8 @@ class SigningKey:
             lines = text.replace("\\n", "\n").splitlines()  # environment variables often have \n
             key = load_pem_private_key("\n".join(line.strip() for line in lines).encode(), None)
         except (ValueError, TypeError, UnsupportedAlgorithm):
-            found = (what for pattern, what in WRONG_KEYS.items() if re.search(pattern, text))
-            raise DcannError("invalid", f"{expected}, but found {next(found, 'something that is not PEM')}") from None
+            label = re.search(r"-----BEGIN ([A-Z ]{1,40})-----", text)
+            raise DcannError("invalid", f"{expected}, but {f'cannot use this {label[1]}' if label else 'found no PEM'}") from None
 
         if isinstance(key, ed25519.Ed25519PrivateKey):
             self._algorithm = "Ed25519"

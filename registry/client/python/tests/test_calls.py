@@ -107,24 +107,24 @@ class Requests(ServerTest):
         encrypted = BestAvailableEncryption(b"secret")
 
         for found, key in [
-            ("an empty value", None),
-            ("an empty value", b"\n"),
-            ("a path", Path("keys/sign.pem")),
-            ("a path", "/run/secrets/key"),
-            ("a public key", KEY.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)),
-            ("an encrypted key", KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, encrypted)),
-            ("an encrypted key", p256.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, encrypted)),
-            ("an OpenSSH key", KEY.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())),
-            ("a DER key", KEY.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
-            ("a DER key", p256.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
-            ("a damaged key", PEM[:60]),
-            ("a key of another algorithm", p384.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())),
-            ("something that is not PEM", PEM.splitlines()[1]),
+            ("found no PEM", None),
+            ("found no PEM", b"\n"),
+            ("found no PEM", Path("keys/sign.pem")),
+            ("found no PEM", "/run/secrets/key"),
+            ("cannot use this PUBLIC KEY", KEY.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)),
+            ("cannot use this ENCRYPTED PRIVATE KEY", KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, encrypted)),
+            ("cannot use this EC PRIVATE KEY", p256.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, encrypted)),
+            ("cannot use this OPENSSH PRIVATE KEY", KEY.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())),
+            ("found no PEM", KEY.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
+            ("found no PEM", p256.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
+            ("cannot use this PRIVATE KEY", PEM[:60]),
+            ("found a key of another algorithm", p384.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())),
+            ("found no PEM", PEM.splitlines()[1]),
         ]:
             with self.subTest(found):
                 with self.fails("invalid") as caught:
                     self.company(signing_key=key)
-                self.assertRegex(caught.exception.message, f"private key, but found {found}(: [a-zA-Z ,-]+)?$")
+                self.assertRegex(caught.exception.message, f"private key, but {found}(: [a-zA-Z ,-]+)?$")
 
     def test_callback_may_be_a_url_object(self):
         self.vector = VECTORS["accept: full permission"]
