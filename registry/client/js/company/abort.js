@@ -4,9 +4,6 @@ import { check, checkOptions, DcannError } from './errors.js'
 
 /** @typedef {AbortSignal | undefined} Signal */
 
-/** @type {WeakMap<AbortSignal, {callbacks: Set<() => void>, listener: () => void}>} */
-const subscriptions = new WeakMap()
-
 /**
  * Whether a signal has fired because its deadline has passed, and not because the application has cancelled the call.
  * @param {Signal} signal
@@ -17,31 +14,6 @@ export const hasTimedOut = (signal) => signal?.reason?.name === 'TimeoutError'
 function abortError(signal) {
   const message = hasTimedOut(signal) ? "the call's deadline has passed" : 'the call was aborted'
   return new DcannError('aborted', message, { cause: signal.reason })
-}
-
-/**
- * Calls back when a signal fires, until the returned function is called. All calls that share a signal share one
- * listener, since Node.js warns of a leak above ten.
- * @param {AbortSignal} signal
- * @param {() => void} callback
- */
-function subscribe(signal, callback) {
-  let subscription = subscriptions.get(signal)
-  if (!subscription) {
-    /** @type {Set<() => void>} */
-    const callbacks = new Set()
-    subscription = { callbacks, listener: () => callbacks.forEach((call) => call()) }
-    subscriptions.set(signal, subscription)
-  }
-
-  const { callbacks, listener } = subscription
-  if (callbacks.size === 0) signal.addEventListener('abort', listener)
-  callbacks.add(callback)
-
-  return function unsubscribe() {
-    callbacks.delete(callback)
-    if (callbacks.size === 0) signal.removeEventListener('abort', listener)
-  }
 }
 
 /**
@@ -79,25 +51,11 @@ export async function waitFor(signal, promise, timeout) {
   })
 
   if (signal?.aborted) onAbort()
-  const unsubscribe = signal ? subscribe(signal, onAbort) : undefined
+  signal?.addEventListener('abort', onAbort)
   try {
     return await Promise.race([interrupted, promise])
   } finally {
     clearTimeout(timer)
-    unsubscribe?.()
-  }
-}
-
-/**
- * Waits for some ms, or throws as soon as the signal fires.
- * @param {Signal} signal
- * @param {number} delay
- */
-export async function sleep(signal, delay) {
-  let timer
-  try {
-    await waitFor(signal, new Promise((resolve) => (timer = setTimeout(resolve, delay))))
-  } finally {
-    clearTimeout(timer)
+    signal?.removeEventListener('abort', onAbort)
   }
 }

@@ -110,7 +110,7 @@ test('a long-lived signal keeps no listener, and other values are refused', asyn
   for (const options of [{ signal: 5000 }, signal]) await fails(world.resume(options), 'invalid')
 })
 
-test('many calls add one listener to the signal that they share, and it ends them all', async (t) => {
+test('a signal that many calls share ends them all', async (t) => {
   const world = await play(t, undefined, patient)
   const calls = 20
   const allArrived = new Promise((resolve) => {
@@ -125,10 +125,8 @@ test('many calls add one listener to the signal that they share, and it ends the
   const controller = new AbortController()
   const results = Array.from({ length: calls }, () => fails(world.resume({ signal: controller.signal }), 'aborted'))
   await allArrived
-  const listeners = getEventListeners(controller.signal, 'abort').length
   controller.abort()
   await Promise.all(results)
-  assert.equal(listeners, 1)
 })
 
 /** Calls status, with a deadline that passes once each of these URLs was requested. They get no response. */
