@@ -2,10 +2,13 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -26,7 +29,7 @@ type freshness struct {
 
 	// The commit points that this node has heard of and not reached, or nil. It keeps an earlier one as its target, because a
 	// busy node may never reach the latest.
-	mu             lifecycle.Mutex
+	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	behind         atomic.Bool // there is a target; may be read without mu
 }
@@ -87,16 +90,16 @@ func (f *freshness) advance(t health.Instant) {
 // recordCommit records that everything acknowledged before t has an index of at most commit. applied is this node's applied
 // index.
 func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
-	f.mu.Lock()
+	_ = f.mu.Acquire(context.Background(), 1)
 	f.latest = &commitPoint{t, commit}
-	f.mu.Unlock()
+	f.mu.Release(1)
 	f.recordApplied(applied)
 }
 
 // recordApplied advances asOf to the newest commit point that this node has reached.
 func (f *freshness) recordApplied(applied uint64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	_ = f.mu.Acquire(context.Background(), 1)
+	defer f.mu.Release(1)
 
 	if f.latest != nil && f.latest.index <= applied {
 		f.advance(f.latest.asOf)

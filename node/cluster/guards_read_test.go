@@ -71,8 +71,8 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 
 // pauseFollow stops the loop in which a node keeps its freshness, until resume is called or the test ends.
 func (n *node) pauseFollow(t *testing.T) (resume func()) {
-	n.freshness.mu.Lock()
-	resume = sync.OnceFunc(n.freshness.mu.Unlock)
+	_ = n.freshness.mu.Acquire(context.Background(), 1)
+	resume = sync.OnceFunc(func() { n.freshness.mu.Release(1) })
 	t.Cleanup(resume)
 	return resume
 }

@@ -56,8 +56,8 @@ func (n *node) members() raft.Configuration { return n.raft.Members() }
 
 // cutLog makes the state durable, and truncates the log to the given number of entries.
 func (n *node) cutLog(keep uint64) error {
-	n.compactor.Compacting.Lock()
-	defer n.compactor.Compacting.Unlock()
+	_ = n.compactor.Compacting.Acquire(context.Background(), 1)
+	defer n.compactor.Compacting.Release(1)
 	return n.compactor.Truncate(keep)
 }
 

@@ -273,12 +273,12 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
 			{peerrpc.MethodAdmit, peerrpc.None{}},
 		} {
-			leader.changer.Changing.Lock() // another change is in flight
+			_ = leader.changer.Changing.Acquire(context.Background(), 1) // another change is in flight
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			answered := make(chan error, 1)
 			go func() { answered <- leader.callAs(ctx, others[0], tt.method, tt.request) }()
 			<-ctx.Done()
-			leader.changer.Changing.Unlock()
+			leader.changer.Changing.Release(1)
 			if err := <-answered; err == nil {
 				t.Errorf("%s %+v after its deadline: got nil, want an error", tt.method, tt.request)
 			}
@@ -317,7 +317,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		n3 := f.server("n3")
 		n3.halt()
 		n3.wipe()
-		n1.changer.Changing.Lock() // another change is in flight
+		_ = n1.changer.Changing.Acquire(context.Background(), 1) // another change is in flight
 		type outcome struct {
 			in  startup.AdmitReply
 			err error
@@ -346,7 +346,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 			_ = f.server("n2").node().handover.TransferTo("n1")
 			return false
 		})
-		n1.changer.Changing.Unlock()
+		n1.changer.Changing.Release(1)
 		if o := <-answered; !errors.Is(o.err, peerrpc.ErrNoLeader) {
 			t.Errorf("Admit: got %+v, %v, want ErrNoLeader because the term changed from %d to %d",
 				o.in, o.err, before.Term, n1.leadership.Leading().Term)

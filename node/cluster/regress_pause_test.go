@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -103,8 +104,8 @@ func stalenessAfterSuspend(t *testing.T, n *node, machine *fakeClock) time.Durat
 		age, known := n.Staleness()
 		return known && age < suspension/2
 	})
-	n.freshness.mu.Lock()
-	defer n.freshness.mu.Unlock()
+	_ = n.freshness.mu.Acquire(context.Background(), 1)
+	defer n.freshness.mu.Release(1)
 	machine.asleep.Store(int64(suspension))
 	age, _ := n.Staleness()
 	return age

@@ -48,16 +48,16 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		name := f.followers(leader)[0]
 
 		// Holding this lock delays the follower's scan.
-		scanning := &f.server(name).node().hasher.Scanning
-		scanning.Lock()
-		time.AfterFunc(time.Minute, scanning.Unlock)
+		scanning := f.server(name).node().hasher.Scanning
+		_ = scanning.Acquire(context.Background(), 1)
+		time.AfterFunc(time.Minute, func() { scanning.Release(1) })
 		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {
 			t.Errorf("check with a scan of one minute: got %+v, %v, want equal states", report, err)
 		}
 
 		// In the second check, the follower is also cut off after a second.
-		scanning.Lock()
-		defer time.AfterFunc(time.Minute, scanning.Unlock).Stop()
+		_ = scanning.Acquire(context.Background(), 1)
+		defer time.AfterFunc(time.Minute, func() { scanning.Release(1) }).Stop()
 		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
 		report, err := leader.Check(timeoutContext(t), true)
 		if err != nil {

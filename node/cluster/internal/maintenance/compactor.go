@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
@@ -40,7 +42,7 @@ type Compactor struct {
 	Retention *Retention
 
 	// Compacting is held while the log is truncated or its file is rewritten.
-	Compacting lifecycle.Mutex
+	Compacting *semaphore.Weighted
 
 	freelist freelistCost
 }
@@ -57,10 +59,10 @@ func (c *Compactor) trimIfDue() {
 	}
 
 	// Do not wait for the lock: a rewrite holds it for long, and the caller has other tasks.
-	if !c.Compacting.TryLock() {
+	if !c.Compacting.TryAcquire(1) {
 		return
 	}
-	defer c.Compacting.Unlock()
+	defer c.Compacting.Release(1)
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
 	keep := c.Log.Trailing(target) // how many of the last entries fit into target bytes
@@ -132,8 +134,8 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 		return err
 	}
 
-	c.Compacting.Lock()
-	defer c.Compacting.Unlock()
+	_ = c.Compacting.Acquire(context.Background(), 1)
+	defer c.Compacting.Release(1)
 
 	if err := c.truncateThrough(damaged); err != nil {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
@@ -170,7 +172,7 @@ func (c *Compactor) Shrink() error {
 		return nil
 	}
 
-	c.Compacting.Lock()
-	defer c.Compacting.Unlock()
+	_ = c.Compacting.Acquire(context.Background(), 1)
+	defer c.Compacting.Release(1)
 	return c.Log.Rewrite(c.Life.Context())
 }

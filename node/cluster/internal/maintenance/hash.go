@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/semaphore"
 
-	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/state"
@@ -69,7 +69,7 @@ type Hasher struct {
 	WaitIndex func(ctx context.Context, index uint64) error // waits until this node has applied the index
 
 	// Scanning is held while a full check reads all rows of the state.
-	Scanning lifecycle.Mutex
+	Scanning *semaphore.Weighted
 }
 
 // HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
@@ -112,9 +112,9 @@ func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
 // verifyState reads all rows of a snapshot of the state from disk, and compares them with its hash. That is expensive, and any
 // member can ask for it, so only one scan runs at a time.
 func (h *Hasher) verifyState(ctx context.Context) error {
-	if !h.Scanning.LockContext(ctx) {
+	if h.Scanning.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("another check was reading the state of node %s for as long as there was time: try again", h.Name)
 	}
-	defer h.Scanning.Unlock()
+	defer h.Scanning.Release(1)
 	return h.StateDir.VerifyCopy(ctx, h.State)
 }

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/internal/event"
@@ -37,8 +39,10 @@ type Scrubber struct {
 	Scrubs    ScrubRecord
 	Leader    Leader
 
-	logClean  atomic.Uint64   // since this start, the log's file was rewritten without the entries up to this index
-	recording lifecycle.Mutex // held while the progress is recorded
+	// Recording is held while the progress is recorded.
+	Recording *semaphore.Weighted
+
+	logClean atomic.Uint64 // since this start, the log's file was rewritten without the entries up to this index
 
 	tablesFault, logFault lifecycle.LastError
 
@@ -157,10 +161,10 @@ func (s *Scrubber) expireSnapshots() error {
 
 // recordProgress forgets the erasures that have left all files.
 func (s *Scrubber) recordProgress(ctx context.Context) error {
-	if !s.recording.LockContext(ctx) {
+	if s.Recording.Acquire(ctx, 1) != nil {
 		return ctx.Err()
 	}
-	defer s.recording.Unlock()
+	defer s.Recording.Release(1)
 
 	clean := min(s.State.ScrubStatus().Clean, s.logCleanIndex())
 	for _, snapshot := range s.StateDir.Snapshots() {

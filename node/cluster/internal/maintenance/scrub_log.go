@@ -115,10 +115,10 @@ func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
 // scrubLogThrough removes the entries up to index from the log's file.
 func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	compactor := s.Compactor
-	if !compactor.Compacting.LockContext(ctx) {
+	if compactor.Compacting.Acquire(ctx, 1) != nil {
 		return ctx.Err()
 	}
-	defer compactor.Compacting.Unlock()
+	defer compactor.Compacting.Release(1)
 
 	if err := compactor.truncateThrough(index); err != nil {
 		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", index, err)

@@ -33,7 +33,7 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (start
 	if err := c.lock(ctx); err != nil {
 		return startup.AdmitReply{}, err
 	}
-	defer c.Changing.Unlock()
+	defer c.Changing.Release(1)
 
 	// Confirm leadership only now, because the wait for the lock may have been long.
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -71,7 +72,7 @@ type Changer struct {
 	Overview func(context.Context) wire.Overview // asks the leader for the status of all members
 
 	// Changing is held on the leader during each change.
-	Changing lifecycle.Mutex
+	Changing *semaphore.Weighted
 }
 
 // Remove takes a node out of the cluster.
@@ -126,7 +127,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 	if err := c.lock(ctx); err != nil {
 		return err
 	}
-	defer c.Changing.Unlock()
+	defer c.Changing.Release(1)
 
 	// Confirm leadership first. A deposed leader has an outdated configuration, and could refuse a valid request.
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {
@@ -157,7 +158,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 
 // lock takes Changing, unless ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
-	if !c.Changing.LockContext(ctx) {
+	if c.Changing.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("another change of the members is under way, or the time for this one is over: " +
 			"nothing was changed, try again")
 	}
