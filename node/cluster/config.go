@@ -92,8 +92,8 @@ type Config struct {
 	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
 	Pipeline int `default:"4"`
 
-	// BatchCommands and BatchBytes bound one batch, and so each Raft entry. They are at most state.MaxCommands
-	// and state.MaxBatchBytes.
+	// BatchCommands and BatchBytes bound one batch, and so each Raft entry. They default to state.MaxCommands
+	// and state.MaxBatchBytes, and must not exceed them.
 	BatchCommands, BatchBytes int
 
 	// ProposeTimeout is how long a submission waits for its outcome before it returns Unavailable, if its
@@ -295,12 +295,6 @@ func (c Config) Validate() error {
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
 	case !peerrpc.IsName(c.Name):
 		return fmt.Errorf("cluster: Name %q: expected 1 to 63 of a-z, 0-9, . and -", c.Name)
-	case c.Pipeline < 1 || c.Pipeline > maxAppendBatches:
-		return fmt.Errorf("cluster: Pipeline is %d: expected 1 to %d", c.Pipeline, maxAppendBatches)
-	case c.BatchCommands < 1 || c.BatchCommands > state.MaxCommands:
-		return fmt.Errorf("cluster: BatchCommands is %d: expected 1 to %d", c.BatchCommands, state.MaxCommands)
-	case c.BatchBytes < minBatchBytes || c.BatchBytes > state.MaxBatchBytes:
-		return fmt.Errorf("cluster: BatchBytes is %d: expected %d to %d", c.BatchBytes, minBatchBytes, state.MaxBatchBytes)
 	case c.LeaseTimeout > c.ElectionTimeout:
 		return fmt.Errorf("cluster: LeaseTimeout %s is longer than ElectionTimeout %s", c.LeaseTimeout, c.ElectionTimeout)
 	case c.LeaseTimeout < 5*time.Millisecond:

@@ -10,13 +10,9 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/node/state"
-	"github.com/dcann/dcann/registry"
 )
 
 const (
-	// minBatchBytes is the size of a batch with room for the largest command: a signed operation, plus 4 KiB to spare.
-	minBatchBytes = registry.MaxOperation + 4<<10
-
 	// queueLength is how many commands can wait for a batch. Beyond that, submitters block.
 	queueLength = 4096
 

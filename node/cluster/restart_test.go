@@ -423,9 +423,6 @@ func TestConfigIsValidated(t *testing.T) {
 		{Name: "a"},             // no directory
 		{Dir: "x"},              // no name
 		{Dir: "x", Name: "A b"}, // an invalid name
-		{Dir: "x", Name: "a", Pipeline: -1},
-		{Dir: "x", Name: "a", BatchCommands: 1 << 20}, // too many
-		{Dir: "x", Name: "a", BatchBytes: 1},          // too few
 		// The lease must not be longer than the heartbeat timeout.
 		{Dir: "x", Name: "a", ElectionTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
 		{Dir: "x", Name: "a", FlushBytes: -1},

@@ -205,10 +205,11 @@ func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 
 // Each command is just over a third of the limit, so two fit into a batch and the third is carried over.
 func TestBatchRespectsByteLimit(t *testing.T) {
+	const limit = registry.MaxOperation + 4<<10
 	inBubble(t, func(t *testing.T) {
-		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
+		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = limit })
 		p := n.newProposer() // it does not run, so only the test takes from its queue
-		big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
+		big := proposal{command: state.Command{Bytes: make([]byte, limit/3+1)}}
 		for range 3 {
 			p.queue <- big
 		}

@@ -164,9 +164,9 @@ func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 	return m.awaitLayer(l, k)
 }
 
-// awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to OpenWait for it.
+// awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to openWait for it.
 func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
-	timeout := time.NewTimer(m.config.OpenWait)
+	timeout := time.NewTimer(min(openWait, m.config.HandshakeTimeout/2))
 	defer timeout.Stop()
 	for {
 		target, opened, err := m.assign(l, k)

@@ -91,11 +91,6 @@ func TestOpenRefuses(t *testing.T) {
 			want: []string{`"n 1"`},
 		},
 		{
-			name: "bad limit",
-			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.MaxConns = -1 },
-			want: []string{"-1"},
-		},
-		{
 			name: "bad port",
 			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.Listen = "127.0.0.1:x" },
 			want: []string{"node-listen"},

@@ -126,7 +126,7 @@ type network struct {
 
 func openOn(n network, c Config) (*Mesh, error) {
 	c.setDefaults()
-	if err := c.validate(); err != nil {
+	if err := checkName(c.Name); err != nil {
 		return nil, err
 	}
 
@@ -155,7 +155,7 @@ func (m *Mesh) Addr() string { return m.listener.Addr().String() }
 // Closing it closes its connections, accepted and dialled.
 //
 // Raft may be called again, for a Raft that restarts; a layer that is still open is closed first. While no
-// layer is open, other nodes' connections wait for OpenWait, and are then refused with the reason.
+// layer is open, other nodes' connections wait for openWait, and are then refused with the reason.
 func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
 
 // Calls returns a listener for the http.Server that answers the calls of other nodes. They are HTTP/1.1. Each

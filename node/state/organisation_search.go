@@ -24,14 +24,13 @@ const (
 
 // OrganisationQuery selects organisations. An empty field does not restrict the selection.
 type OrganisationQuery struct {
-	Role               registry.Role
-	Name               string // prefix of the name; case and accents are ignored
-	Domain, LEI        string // exact
-	Status             registry.OrgStatus
-	IncludeDeactivated bool
-	ByName             bool   // sort by name, also without a Name
-	After              string // cursor: the result "next" of the previous call
-	Limit              int    // at most MaxOrganisations; 0 is DefaultOrganisations
+	Role        registry.Role
+	Name        string // prefix of the name; case and accents are ignored
+	Domain, LEI string // exact
+	Status      registry.OrgStatus
+	ByName      bool   // sort by name, also without a Name
+	After       string // cursor: the result "next" of the previous call
+	Limit       int    // at most MaxOrganisations; 0 is DefaultOrganisations
 
 	fold func(string) string // normalises case and accents as the index does
 }
@@ -153,7 +152,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 // deactivated. orgStatus is its accreditation status, which q.Status filters.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
-	case status != registry.Active && !q.IncludeDeactivated:
+	case status != registry.Active:
 		return false
 	case q.Status != "" && orgStatus != q.Status:
 		return false

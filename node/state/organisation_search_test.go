@@ -60,7 +60,7 @@ func TestOrganisationSearch(t *testing.T) {
 	}{
 		{"all", OrganisationQuery{}, []string{"Other", "Pending", "VAULT THREE", "Vault", "vault two", "Älypankki"}},
 		{"pages", OrganisationQuery{Limit: 1}, []string{"Other", "Pending", "VAULT THREE", "Vault", "vault two", "Älypankki"}},
-		{"also deactivated", OrganisationQuery{IncludeDeactivated: true, Name: "g"}, []string{"Gone"}},
+		{"deactivated", OrganisationQuery{Name: "g"}, nil},
 		{"name", OrganisationQuery{Name: "vaULT", Limit: 2}, []string{"VAULT THREE", "Vault", "vault two"}},
 		{"name with accents", OrganisationQuery{Name: "ÄLY"}, []string{"Älypankki"}},
 		{"status", OrganisationQuery{Status: registry.OrgPending}, []string{"Pending"}},

@@ -60,7 +60,6 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	a.counters.Policy = p.Version
 	a.counters.LastTime = a.now
 	a.pending.policy = &p.Policy
-	a.pending.policyName = p.Name
 	a.w.policies = true
 
 	res := Result{Op: p.Name, Seq: p.Version}
