@@ -131,9 +131,8 @@ func (f *Follower) Transport() http.RoundTripper {
 
 // Close closes the idle connections.
 func (f *Follower) Close() {
-	for _, t := range []http.RoundTripper{f.unguarded, f.guarded} {
-		(&http.Client{Transport: t}).CloseIdleConnections()
-	}
+	outbound.CloseIdle(f.unguarded)
+	outbound.CloseIdle(f.guarded)
 }
 
 // DefaultTimeout is the default of Config.Timeout.

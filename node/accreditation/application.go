@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/walletdir"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -61,7 +62,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	}
 
 	asked := &Application{Head: head, Accreditation: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
-		records: recordsOf(history)}
+		records: walletdir.Records(history.Operations())}
 	if !IsApplicant(asked.Accreditation) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
@@ -250,16 +251,7 @@ func (p *Application) SaleSigns() string {
 
 // HadOtherIdentity reports whether an organisation has ever had another name, LEI or jurisdiction than now.
 func HadOtherIdentity(history *registry.Replay) bool {
-	return hasOtherIdentity(recordsOf(history), history.InForce())
-}
-
-func recordsOf(history *registry.Replay) (records []*registry.Record) {
-	for _, accepted := range history.Operations() {
-		if accepted.Operation.Record != nil {
-			records = append(records, accepted.Operation.Record)
-		}
-	}
-	return records
+	return hasOtherIdentity(walletdir.Records(history.Operations()), history.InForce())
 }
 
 func hasOtherIdentity(records []*registry.Record, now *registry.Record) bool {

@@ -76,8 +76,8 @@ type File struct {
 	Size int64  `json:"size"` // bytes
 }
 
-// contentSize returns the total size of the files in bytes.
-func (h *Header) contentSize() (sum int64) {
+// ContentSize returns the total size of the files in bytes.
+func (h *Header) ContentSize() (sum int64) {
 	for _, f := range h.Files {
 		sum += f.Size
 	}

@@ -205,7 +205,7 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 		return err
 	}
 	r.header = h
-	r.total = h.contentSize() + h.framingSize(len(r.text))
+	r.total = h.ContentSize() + h.framingSize(len(r.text))
 	r.text = nil
 
 	if err := r.checkSpace(); err != nil {
@@ -221,7 +221,7 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 
 // checkSpace checks the header against the limits, before anything is written.
 func (r *Receiver) checkSpace() error {
-	content := r.header.contentSize()
+	content := r.header.ContentSize()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {
 	case err != nil: // the file system cannot tell
 	case usage.AvailBytes < r.limit.Reserve || usage.AvailBytes-r.limit.Reserve < uint64(content):

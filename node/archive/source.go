@@ -49,7 +49,7 @@ func New(fs vfs.FS, dir string, h Header) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
 	}
-	size := h.contentSize() + h.framingSize(len(start)-prefixLen-sumLen)
+	size := h.ContentSize() + h.framingSize(len(start)-prefixLen-sumLen)
 	return &Source{fs: fs, dir: dir, header: h, start: start, size: size}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // identity is a node's certificate and the certificate authorities that it trusts. It is immutable; Reload replaces it.
@@ -17,7 +18,7 @@ type identity struct {
 	ca   *x509.CertPool
 
 	firstToExpire *x509.Certificate // in the chain from pair to ca
-	summary       Certificate
+	summary       wire.NodeCertificate
 }
 
 // CheckFiles returns the error that Open would give for Cert, Key and CA. It needs only these and Name.

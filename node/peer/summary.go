@@ -7,31 +7,25 @@ import (
 	"encoding/pem"
 	"slices"
 	"time"
+
+	"github.com/dcann/dcann/registry/wire"
 )
 
-// Certificate describes a node's certificate and the authorities that the node trusts, by their SHA-256 fingerprints in hex.
-type Certificate struct {
-	Fingerprint string
-	Expires     string // RFC 3339; of the first certificate in the chain to expire
-	Authority   string // at the end of the chain
-	Trusted     []string
-}
-
 // Certificate describes the files that are in use.
-func (m *Mesh) Certificate() Certificate { return m.identity.Load().summary }
+func (m *Mesh) Certificate() wire.NodeCertificate { return m.identity.Load().summary }
 
 // Certificate describes the files as they are on disk. The error is that of CheckFiles.
-func (c Config) Certificate() (Certificate, error) {
+func (c Config) Certificate() (wire.NodeCertificate, error) {
 	id, err := c.load(time.Now())
 	if err != nil {
-		return Certificate{}, err
+		return wire.NodeCertificate{}, err
 	}
 	return id.summary, nil
 }
 
-func summarize(chains [][]*x509.Certificate, caPEM []byte) Certificate {
+func summarize(chains [][]*x509.Certificate, caPEM []byte) wire.NodeCertificate {
 	chain := chains[0]
-	summary := Certificate{
+	summary := wire.NodeCertificate{
 		Fingerprint: fingerprint(chain[0].Raw),
 		Expires:     firstToExpire(chains).NotAfter.UTC().Format(time.RFC3339),
 		Authority:   fingerprint(chain[len(chain)-1].Raw),

@@ -23,7 +23,7 @@ func Certificates(env Env, dir string) (map[string]wire.NodeCertificate, error) 
 		if err != nil {
 			return nil, errtag.Usage(err)
 		}
-		stored[c.Name] = wire.NodeCertificate(certificate)
+		stored[c.Name] = certificate
 	}
 	return stored, nil
 }

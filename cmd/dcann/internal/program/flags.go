@@ -19,12 +19,7 @@ func Variable(flag string) string {
 const variablesAnnotation = "dcann_variables"
 
 // SetVariables names the variables of a flag, in place of DCANN_<NAME>. The first one that is set counts.
-func SetVariables(f *pflag.Flag, names ...string) {
-	if f.Annotations == nil {
-		f.Annotations = map[string][]string{}
-	}
-	f.Annotations[variablesAnnotation] = names
-}
+func SetVariables(f *pflag.Flag, names ...string) { annotate(f, variablesAnnotation, names...) }
 
 // VariablesOf returns the variables of a flag.
 func VariablesOf(f *pflag.Flag) []string {

@@ -3,7 +3,6 @@ package program
 import (
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/dcann/dcann/internal/bytesize"
@@ -20,10 +19,8 @@ type Progress struct {
 
 func (s *Session) Progress(what string) *Progress {
 	p := &Progress{what: what, now: s.Now}
-	if f, ok := s.Stderr.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-			p.w = f
-		}
+	if s.SaysToTerminal() {
+		p.w = s.Stderr
 	}
 	return p
 }

@@ -86,8 +86,7 @@ func (t *Tree) Apply(flags *pflag.FlagSet) error {
 	for _, e := range entries {
 		f := flags.Lookup(e.Name)
 		if f == nil || f.Hidden {
-			names := slices.DeleteFunc(program.FlagNames(flags), func(name string) bool { return flags.Lookup(name).Hidden })
-			return fmt.Errorf("there is no setting %.24q (line %d)%s", e.Name, e.Line, input.DidYouMean(e.Name, names))
+			return fmt.Errorf("there is no setting %.24q (line %d)%s", e.Name, e.Line, input.DidYouMean(e.Name, program.FlagNames(flags)))
 		}
 
 		values, err := e.Values()

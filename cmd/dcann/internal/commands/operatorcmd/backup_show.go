@@ -89,7 +89,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 		LogSize        int64      `json:"logSize,omitzero"`
 	}{
 		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf, Stale: h.AsOf != nil,
-		Version: h.Version, ClusterVersion: h.ClusterVersion, Position: h.Position, Bytes: sizeOf(h),
+		Version: h.Version, ClusterVersion: h.ClusterVersion, Position: h.Position, Bytes: h.ContentSize(),
 	}
 
 	log := "none was published"
