@@ -15,17 +15,8 @@ const maxRequestID = 64
 
 // ValidRequestID reports whether id has 1 to 64 characters of [A-Za-z0-9._-].
 func ValidRequestID(id string) bool {
-	if id == "" || len(id) > maxRequestID {
-		return false
-	}
-
-	for _, c := range []byte(id) {
-		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-		if !alphanumeric && c != '.' && c != '_' && c != '-' {
-			return false
-		}
-	}
-	return true
+	const allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+	return id != "" && len(id) <= maxRequestID && strings.Trim(id, allowed) == ""
 }
 
 // RequestIDIn returns the ID in the headers of a request or a response, or "" if they have no valid one.

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -109,12 +110,7 @@ func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 }
 
 func (c *Clients) trusted(addr netip.Addr) bool {
-	for _, p := range c.Proxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Proxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 // parseHop reads an address as proxies write it, with or without a port.

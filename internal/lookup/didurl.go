@@ -56,12 +56,7 @@ func (u didURL) check(query string) *resolutionError {
 
 // isMethod reports whether s is a method name: one or more lower-case letters and digits.
 func isMethod(s string) bool {
-	for i := 0; i < len(s); i++ {
-		if !isLower(s[i]) && !isDigit(s[i]) {
-			return false
-		}
-	}
-	return s != ""
+	return s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789") == ""
 }
 
 func isMethodSpecificID(s string) bool {

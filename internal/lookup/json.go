@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -93,11 +94,5 @@ func oneLine(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw
 	}
-	out := bytes.Clone(raw)
-	for i, c := range out {
-		if c == '\n' || c == '\r' {
-			out[i] = ' '
-		}
-	}
-	return out
+	return []byte(strings.NewReplacer("\n", " ", "\r", " ").Replace(string(raw)))
 }

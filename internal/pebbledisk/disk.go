@@ -147,12 +147,10 @@ func (d *Disk) isClosed() bool {
 
 // pause waits for retryInterval. It returns false if the store is being closed.
 func (d *Disk) pause() bool {
-	t := time.NewTimer(retryInterval)
-	defer t.Stop()
 	select {
 	case <-d.closed:
 		return false
-	case <-t.C:
+	case <-time.After(retryInterval):
 		return true
 	}
 }

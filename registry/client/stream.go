@@ -2,6 +2,7 @@ package client
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -77,7 +78,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 	checked := false
 	for {
 		part, err := next()
-		if !checked && (len(trimLine(part)) > 0 || errors.Is(err, io.EOF)) {
+		if !checked && (len(bytes.TrimRight(part, "\r\n")) > 0 || errors.Is(err, io.EOF)) {
 			if err := r.checkForm(res, part); err != nil {
 				return err
 			}
@@ -105,7 +106,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			line = append(long, part...)
 			long = long[:0]
 		}
-		line = trimLine(line)
+		line = bytes.TrimRight(line, "\r\n")
 		if len(line) == 0 {
 			continue
 		}
@@ -122,11 +123,4 @@ func givenUp(ctx context.Context, r call, err error) error {
 		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.Shown(r.base), silent)
 	}
 	return err
-}
-
-func trimLine(line []byte) []byte {
-	for len(line) > 0 && (line[len(line)-1] == '\n' || line[len(line)-1] == '\r') {
-		line = line[:len(line)-1]
-	}
-	return line
 }

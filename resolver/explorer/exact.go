@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -48,12 +49,7 @@ func exactQueries(typed string) []wire.OrganisationQuery {
 }
 
 // nameStart returns the text with which the names that a visitor means begin. A name may lack a final full stop.
-func nameStart(typed string) string {
-	if start := strings.TrimRight(typed, "."); start != "" {
-		return start
-	}
-	return typed
-}
+func nameStart(typed string) string { return cmp.Or(strings.TrimRight(typed, "."), typed) }
 
 // withOtherArticle adds "the" to the start of a name, or removes it. It returns "" for a text that is probably no name.
 func withOtherArticle(typed string) string {

@@ -18,34 +18,17 @@ const release = "0.22.0"
 // version is what the packager of a release has set, or empty.
 var version string
 
-// Version returns the version of this binary: what the packager set, or else the module version or
-// commit that the Go toolchain recorded.
+// Version returns the version of this binary: what the packager set, or else the module version that
+// the Go toolchain recorded. For a build in a checkout, that names the commit.
 func Version() string {
 	if version != "" {
 		return version
 	}
 
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
+		return info.Main.Version
 	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
-	}
-
-	revision := "devel"
-	dirty := ""
-	for _, s := range info.Settings {
-		switch s.Key {
-		case "vcs.revision":
-			revision = s.Value[:min(12, len(s.Value))]
-		case "vcs.modified":
-			if s.Value == "true" {
-				dirty = "+dirty"
-			}
-		}
-	}
-	return revision + dirty
+	return "devel"
 }
 
 func newVersionCommand(s *program.Session) *cobra.Command {
