@@ -3,6 +3,7 @@ package lookup
 import (
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -173,7 +174,8 @@ func decodeFully(s string) string {
 		out = append(out, s[i])
 		for endsInEscape(out) {
 			n := len(out)
-			out = append(out[:n-3], unhex(out[n-2])<<4|unhex(out[n-1]))
+			b, _ := strconv.ParseUint(string(out[n-2:]), 16, 8) // endsInEscape has checked the digits
+			out = append(out[:n-3], byte(b))
 		}
 	}
 	return string(out)
@@ -185,14 +187,4 @@ func endsInEscape(b []byte) bool {
 		return false
 	}
 	return b[n-3] == '%' && isHex(b[n-2]) && isHex(b[n-1])
-}
-
-func unhex(c byte) byte {
-	switch {
-	case c <= '9':
-		return c - '0'
-	case c >= 'a':
-		return c - 'a' + 10
-	}
-	return c - 'A' + 10
 }

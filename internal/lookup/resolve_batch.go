@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -162,62 +163,31 @@ func ParseIdentifiers(body []byte) ([]string, error) {
 }
 
 // scanStrings splits a text like ["a","b"] without unescaping. It returns false if the text is anything else,
-// or contains escapes. The strings share the memory of text.
+// or is empty, or has a string with an escape or a comma. The strings share the memory of text.
 func scanStrings(text string) (list []string, ok bool) {
-	i := skipSpace(text, 0)
-	if i == len(text) || text[i] != '[' {
+	const space = " \t\r\n"
+	elements, opened := strings.CutPrefix(strings.Trim(text, space), "[")
+	elements, closed := strings.CutSuffix(elements, "]")
+	if !opened || !closed {
 		return nil, false
 	}
+
 	const elementBytes = 72 // about the length of an identifier with its quotes and comma
 	list = make([]string, 0, min(len(text)/elementBytes+1, wire.MaxResolve+1))
-	i = skipSpace(text, i+1)
-	if i < len(text) && text[i] == ']' {
-		return list, skipSpace(text, i+1) == len(text)
-	}
-
-	for {
-		i = skipSpace(text, i)
-		if i == len(text) || text[i] != '"' {
+	for element := range strings.SplitSeq(elements, ",") {
+		id, opened := strings.CutPrefix(strings.Trim(element, space), `"`)
+		id, closed := strings.CutSuffix(id, `"`)
+		if !opened || !closed {
 			return nil, false
 		}
-
-		start := i + 1
-		for i = start; i < len(text) && text[i] != '"'; i++ {
-			if c := text[i]; c == '\\' || c < ' ' || c > '~' {
+		for _, c := range []byte(id) {
+			if c == '"' || c == '\\' || c < ' ' || c > '~' {
 				return nil, false
 			}
 		}
-		if i == len(text) {
-			return nil, false
-		}
-
-		list = append(list, text[start:i])
-
-		i = skipSpace(text, i+1)
-		if i == len(text) {
-			return nil, false
-		}
-		switch text[i] {
-		case ',':
-			i++
-		case ']':
-			return list, skipSpace(text, i+1) == len(text)
-		default:
-			return nil, false
-		}
+		list = append(list, id)
 	}
-}
-
-// skipSpace returns the index of the first byte from i on that is not JSON whitespace, or len(s).
-func skipSpace(s string, i int) int {
-	for ; i < len(s); i++ {
-		switch s[i] {
-		case ' ', '\n', '\t', '\r':
-		default:
-			return i
-		}
-	}
-	return i
+	return list, true
 }
 
 // RenderInChunks is the BatchHandler for a Source that has its records on this machine. It returns when all its goroutines have
