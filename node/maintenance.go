@@ -17,12 +17,9 @@ const memoryEvery = time.Hour
 
 // maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads its certificate.
 func (n *Node) maintain(ctx context.Context) {
-	disk := time.NewTicker(diskEvery)
-	defer disk.Stop()
-	certificates := time.NewTicker(service.CertificateEvery)
-	defer certificates.Stop()
-	memory := time.NewTicker(memoryEvery)
-	defer memory.Stop()
+	disk := time.Tick(diskEvery)
+	certificates := time.Tick(service.CertificateEvery)
+	memory := time.Tick(memoryEvery)
 
 	watch := diskLog{min: n.config.MinFree}
 	var reloads service.ReloadLog // remembers what it has logged
@@ -31,16 +28,16 @@ func (n *Node) maintain(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-disk.C:
+		case <-disk:
 			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
 			n.retryMarker()
-		case <-certificates.C:
+		case <-certificates:
 			n.followCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
 			reloads = service.ReloadLog{} // so that the operator sees a lasting error again
 			n.followCertificate(&reloads)
-		case <-memory.C:
+		case <-memory:
 			n.withSession(n.checkMemory)
 		}
 	}

@@ -45,8 +45,7 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 		saved, err = j.putDated(ctx, Extra)
 	}()
 
-	ticker := time.NewTicker(time.Minute)
-	defer ticker.Stop()
+	ticker := time.Tick(time.Minute)
 	previous := from.Head
 	for {
 		select {
@@ -56,7 +55,7 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 			}
 			j.Say("%s", saved.result.Summary)
 			return saved.Path(), nil
-		case <-ticker.C:
+		case <-ticker:
 		}
 
 		// Ignore errors: the next tick retries, and the caller's attempt after the backup reports a lasting failure.

@@ -18,12 +18,11 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 
 // Every calls do at once, and again after each pause, until ctx is done.
 func Every(ctx context.Context, pause time.Duration, do func()) {
-	tick := time.NewTicker(pause)
-	defer tick.Stop()
+	tick := time.Tick(pause)
 	for {
 		do()
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return
 		}

@@ -40,8 +40,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 		r.termQueries.add(name, replies, r.queryTerm)
 	}
 
-	ticker := time.NewTicker(tickInterval)
-	defer ticker.Stop()
+	ticker := time.Tick(tickInterval)
 	for pending := len(others); pending > 0; {
 		select {
 		case voterTerm := <-replies:
@@ -52,7 +51,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 			if needed == 0 {
 				return nil
 			}
-		case <-ticker.C:
+		case <-ticker:
 			if r.leadership.Leading() != term { // deposed meanwhile: stop waiting
 				return r.leadership.Explain(peerrpc.ErrNoLeader)
 			}

@@ -20,13 +20,12 @@ const establishRetryInterval = 200 * time.Millisecond
 
 // run calls establish whenever Raft makes this node the leader, and retries until it succeeds. It returns when the node closes.
 func (l *leadership) run() {
-	ticker := time.NewTicker(establishRetryInterval)
-	defer ticker.Stop()
+	ticker := time.Tick(establishRetryInterval)
 
 	for {
 		select {
 		case <-l.raft.LeaderCh():
-		case <-ticker.C:
+		case <-ticker:
 		case <-l.retry:
 		case <-l.life.Closing():
 			return

@@ -31,13 +31,12 @@ func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
 
 // Run checks for a hanging transfer, until the node closes or Run has failed it.
 func (w *TransferWatch) Run(leader Leader) {
-	ticker := time.NewTicker(w.Interval)
-	defer ticker.Stop()
+	ticker := time.Tick(w.Interval)
 
 	var blocked lifecycle.Stopwatch // runs while every check finds writes refused
 	for {
 		select {
-		case <-ticker.C:
+		case <-ticker:
 		case <-w.Life.Closing():
 			return
 		}

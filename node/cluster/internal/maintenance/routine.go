@@ -36,13 +36,12 @@ type Routine struct {
 
 // Run does the tasks until the node closes or fails. A task that fails is tried again in the next round.
 func (r *Routine) Run() {
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
+	ticker := time.Tick(time.Second)
 
 	last := r.markFlush()
 	for {
 		select {
-		case <-ticker.C:
+		case <-ticker:
 		case <-r.Life.Closing():
 			return
 		case <-r.Life.Done():

@@ -79,8 +79,7 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 		w.touchDisk()
 	}()
 
-	ticker := time.NewTicker(ProgressInterval)
-	defer ticker.Stop()
+	ticker := time.Tick(ProgressInterval)
 
 	initial := w.Machine.Progress()
 	pending := responded // nil after the response
@@ -88,7 +87,7 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 		select {
 		case <-pending:
 			pending = nil
-		case <-ticker.C:
+		case <-ticker:
 			if w.Machine.Progress() != initial || w.Machine.AwaitsSender() || w.State.DiskError() != nil {
 				return nil
 			}

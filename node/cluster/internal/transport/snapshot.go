@@ -84,8 +84,7 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 
 	f.receiving.Store(true)
 	defer f.receiving.Store(false)
-	ticker := time.NewTicker(f.ElectionTimeout / 2)
-	defer ticker.Stop()
+	ticker := time.Tick(f.ElectionTimeout / 2)
 
 	incoming := f.Transport.Consumer()
 	maxSilence := peerrpc.MaxSnapshotPause
@@ -103,7 +102,7 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 			} else {
 				other.Respond(nil, errReceiving)
 			}
-		case <-ticker.C:
+		case <-ticker:
 		case <-f.Life.Closing():
 			rpc.Respond(nil, lifecycle.ErrClosing)
 			return next

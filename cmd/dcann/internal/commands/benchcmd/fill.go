@@ -281,13 +281,12 @@ func (f *fill) watchProgress(ctx context.Context) (stop func()) {
 	start := time.Now()
 	from := f.done.Load()
 	gone.Go(func() {
-		tick := time.NewTicker(5 * time.Second)
-		defer tick.Stop()
+		tick := time.Tick(5 * time.Second)
 		for {
 			select {
 			case <-ctx.Done():
 				return
-			case <-tick.C:
+			case <-tick:
 			}
 
 			done := f.done.Load()

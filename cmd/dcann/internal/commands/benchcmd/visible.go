@@ -232,8 +232,7 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()
 	request := node.get(wire.PathRecords + string(v.passport))
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
+	tick := time.Tick(pollEvery)
 
 	for {
 		status, err := conn.do(ctx, request)
@@ -250,7 +249,7 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 		}
 
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return registry.Errorf(registry.Unavailable, "gave up waiting: the node %s does not show the submitted statement yet "+
 				"(last answer: %d %.200s)",
