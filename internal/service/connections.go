@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -50,7 +49,6 @@ type tcpConn interface {
 // connection is a connection of the public listener.
 type connection struct {
 	tcpConn
-	reads, writes deadline
 
 	of        *Connections
 	from      []netip.Prefix
@@ -91,8 +89,6 @@ func (c *Connections) Accept() (net.Conn, error) {
 func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
-	n.reads.apply = conn.SetReadDeadline
-	n.writes.apply = conn.SetWriteDeadline
 	if !c.exempt(addr) {
 		n.from = origins(addr)
 	}
@@ -207,20 +203,7 @@ func (n *connection) Close() error {
 	n.of.mu.Lock()
 	n.of.remove(n)
 	n.of.mu.Unlock()
-	n.reads.stop()
-	n.writes.stop()
 	return n.tcpConn.Close()
-}
-
-// SetReadDeadline implements net.Conn.
-func (n *connection) SetReadDeadline(t time.Time) error { return n.reads.set(t) }
-
-// SetWriteDeadline implements net.Conn.
-func (n *connection) SetWriteDeadline(t time.Time) error { return n.writes.set(t) }
-
-// SetDeadline implements net.Conn.
-func (n *connection) SetDeadline(t time.Time) error {
-	return errors.Join(n.reads.set(t), n.writes.set(t))
 }
 
 type connectionKey struct{}
