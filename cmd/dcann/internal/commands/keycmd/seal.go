@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/keyring"
+	"github.com/dcann/dcann/internal/owner"
 )
 
 type sealOptions struct {
@@ -134,7 +135,7 @@ func rewriteKeys(s *program.Session, keys []keyring.KeyFile, did string, content
 		if err != nil {
 			return err
 		}
-		if err := keepOwner(file, before); err != nil {
+		if err := owner.Copy(file, before); err != nil && owner.Of(before) != os.Geteuid() {
 			s.Say("WARNING: %s is now owned by your user, since its previous owner could not be kept: %v", file, err)
 		}
 
