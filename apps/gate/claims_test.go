@@ -114,6 +114,10 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 				s.contains(fmt.Sprint(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
 				if moved {
 					s.wantReason(vault.Conflict, s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+				} else {
+					advice := s.assign(s.Passport(), s.folder).Error()
+					s.contains(advice, "gate place add")
+					s.notContains(advice, "customer erase")
 				}
 
 				s.equal("the customer is known", must(s.vault.Gate.Customers().Erase(s.Context(), s.carol.ID)), true)
@@ -253,6 +257,19 @@ func TestEraseAfterRestoreWithoutJournalDeletesFoldersOfKnownOwner(t *testing.T)
 		s.noError(s.erase(s.carol.ID))
 		s.noError(s.erase(s.alice.ID)) // the gate has created her folder
 		s.equal("files of others", s.server.count("/"), 1)
+	})
+}
+
+func TestEraseDeletesDoubtedFolderAfterPlaceAdd(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.noError(s.assign(s.carol, s.folder))
+		s.backUp()
+		s.restoreWith()
+		s.contains(fmt.Sprint(s.erase(s.carol.ID)), "gate place add")
+
+		s.noError(s.assign(s.carol, s.folder))
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 0)
 	})
 }
 

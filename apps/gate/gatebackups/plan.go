@@ -21,6 +21,10 @@ import (
 // AcceptFlag is the flag that sets Options.Accepted.
 const AcceptFlag = "accept-journal-copy"
 
+// InvitationsEnd is a consequence of a restore without the whole journal, at a gate with an upstream.
+const InvitationsEnd = "without the whole journal, the restore ends all open invitations that carry folders: " +
+	`to replace their codes, rerun "dcann gate invite" with a new --out`
+
 // SettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
 const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
@@ -379,12 +383,16 @@ func (p *Plan) Lines() (lines []string) {
 	case len(p.Journals)+len(p.Copies) == 0:
 		lines = append(lines, "journal: none, so all grants will be paused until their holders confirm them")
 	case p.Accept.IsZero():
+		return lines
 	case p.accepts(p.Accept):
-		lines = append(lines, "you have accepted that revocations after "+accept+" may be lost")
+		return append(lines, "you have accepted that revocations after "+accept+" may be lost")
 	default:
 		lines = append(lines,
 			"revocations after "+accept+" may be lost, so all grants will be paused until their holders confirm them",
 			"to accept that loss and keep the grants working, restore with --"+AcceptFlag+" "+accept)
+	}
+	if p.gate.HasUpstream {
+		lines = append(lines, InvitationsEnd)
 	}
 	return lines
 }

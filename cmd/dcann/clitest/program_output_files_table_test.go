@@ -28,7 +28,7 @@ var directWriters = map[string]string{
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/gateinitcmd/ apps/orginit/",
 	"it only appends to its own file":    "apps/gatecmd/invite_codes.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
-		"apps/gatecmd/restore.go commands/benchcmd/store.go " +
+		"apps/gatecmd/invite_index.go apps/gatecmd/restore.go commands/benchcmd/store.go " +
 		"commands/zonecmd/zone.go",
 	"it opens the console": "program/keyring_env.go",
 }

@@ -1,6 +1,7 @@
 package clitest
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -71,27 +72,27 @@ func TestProviderInvitesFiveHundredFolders(t *testing.T) {
 func TestInviteReportsEachBadRow(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
-		for _, folder := range []string{"a/1/x", "a/2", "a/3", "a/4", "b/1"} {
+		for _, folder := range []string{"a/1", "a/2", "a/3", "a/4", "b/1", "c/1/x"} {
 			p.storage.addFolder(folder)
 		}
 		p.writeFile("accounts.csv", "\ufeffAccount;Note;Folder;Strand;Quota\r\n"+
 			"=1+1;@SUM(A1);a/1;;5GiB\r\n"+
 			"Jürgen;\"two\r\nlines\";a/2;;\r\n"+
 			"Jürgen;;b/1;photos;\r\n"+
-			"repeated;;a/1;;\r\n"+
-			"nested;;a/1/x;;\r\n"+
+			"parent;;c/1;;\r\n"+
+			"nested;;c/1/x;;\r\n"+
 			";;a/3;;\r\n"+
 			"quota;;a/3;;much\r\n"+
 			"mistyped;;a/9;;\r\n"+
 			"empty;;;;\r\n"+
-			"shifted;a;b;a/3;;1GiB\r\n"+
-			"twice;;a/3;;\r\ntwice;;a/3;;\r\n"+
+			"shifted;x;y;a/3;;1GiB\r\n"+
+			"twice;;a/5;;\r\ntwice;;a/5;;\r\n"+
 			"J\xfcrgen;;a/3;;\r\n"+
 			"last;;a/4;;\r\n")
 
 		code, _, stderr := p.run(t.Context(), p.words(inviteAccounts)...)
-		const want = `(?s)line 6: .*already.*line 7: .*overlaps.*line 8: .*empty.*line 9: quota.*line 10: .*no folder a/9.*line 11: ` +
-			`.*line 12: .*more cells.*lines 13 to 14: .*repeats.*line 15: .*UTF-8.*invited: 3; invited before: 0; refused: 9`
+		const want = `(?s)line 6: .*overlaps.*line 7: .*overlaps.*line 8: .*empty.*line 9: quota.*line 10: .*no folder a/9` +
+			`.*line 11: .*line 12: .*more cells.*lines 13 to 14: .*repeats.*line 15: .*UTF-8.*invited: 3; invited before: 0; refused: 9`
 		if code != program.ExitUsage || !regexp.MustCompile(want).MatchString(stderr) {
 			t.Errorf("exit code %d, %s: expected %d and %s", code, stderr, program.ExitUsage, want)
 		}
@@ -113,6 +114,97 @@ func TestInviteReportsEachBadRow(t *testing.T) {
 		} {
 			p.writeFile("accounts.csv", list)
 			p.expectExit(program.ExitUsage, message, p.words(inviteAccounts)...)
+		}
+	})
+}
+
+func TestInviteGivesNoCodeForFolderOfTwoAccounts(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := goLive(t)
+		p.storage.addFolder("a/1")
+		p.storage.addFolder("a/1/x")
+		p.storage.addFolder("a/10")
+
+		const header, anna, neighbour = "account;note;folder;quota\n", "anna;;a/1;\n", "neighbour;;a/10;\n"
+		for _, other := range []string{
+			"bob;;a/1;\n", "bob;;/a/1/;\n", "bob;;a/1/x;\n", "bob;;a/1/missing;\n", "bob;;a\\1;\n", "bob;;a/1;much\n", ";;a/1;\n",
+			"J\xfcrgen;;a/1;\n", "bob;Meier; Sons;a/1;\n", "bob;a/1\n", "bob;;b;much\nbob;;a/1;\n",
+		} {
+			// The second list has the two accounts in different batches.
+			for _, rows := range []string{other + anna, anna + strings.Repeat(";no account;;\n", 300) + other} {
+				p.writeFile("accounts.csv", header+rows+neighbour)
+				p.expectExit(program.ExitUsage, `the folder "a/1" repeats or overlaps`, p.words(inviteAccounts)...)
+				if codes := readCodes(t, p.file("codes.csv"), ';'); len(codes) != 1 || codes["neighbour"] == "" {
+					t.Fatalf("with the row %q, the codes are %v: expected only the neighbour's", other, codes)
+				}
+			}
+		}
+
+		p.writeFile("accounts.csv", header+anna+neighbour)
+		p.expectExit(program.ExitOK, "the new codes are the last 1 rows", p.words(inviteAccounts)...)
+		p.writeFile("accounts.csv", header+anna+"bob;;a/1;\n")
+		p.expectExit(program.ExitUsage, "refused: 2", p.words(inviteAccounts)...)
+		expectFolder(p.newHolder(), readCodes(t, p.file("codes.csv"), ';')["anna"], "files", "a/1")
+	})
+}
+
+func TestInviteKeepsEncodingOfOtherColumns(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := goLive(t)
+		p.writeFile("accounts.csv", "account;name;folder\r\n1;S\xf6hne;"+p.storage.addFolder("a/1")+"\r\n")
+		p.runLine(inviteAccounts)
+		saved := textOf(p.file("codes.csv"))
+		if !strings.HasPrefix(saved, "account;") || !strings.Contains(saved, "\n1;S\xf6hne;a/1;") {
+			t.Errorf("the output is %q: expected the list's bytes, and no byte order mark", saved)
+		}
+
+		p.writeFile("accounts.csv", "account;name;folder\r\n1;Söhne;a/1\r\n")
+		p.expectExit(program.ExitUsage, "this encoding", p.words(inviteAccounts)...)
+	})
+}
+
+func TestGateFromInitIsRestoredOnNewMachine(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := goLive(t)
+		listAccounts(p.person, p.storage, 2)
+		p.runLine(inviteAccounts)
+		p.runLine("gate backup --config ./vault/gate.yaml --to ./saved.backup")
+		anna := p.newHolder()
+		expectFolder(anna, readCodes(t, p.file("codes.csv"), ',')["0"], "files", "accounts/0")
+		customers := p.runLine("gate customer list --config ./vault/gate.yaml -o csv")
+		passport := regexp.MustCompile(`did:dcann:\w+:\w+`).FindString(customers)
+
+		p.gate.Stop(os.Interrupt)
+		if err := errors.Join(os.RemoveAll(p.file("vault/data")), os.RemoveAll(p.file("vault/journal"))); err != nil {
+			t.Fatal(err)
+		}
+
+		const restore, ended = "gate restore --config ./vault/gate.yaml ./saved.backup", "ends all open invitations"
+		if plan := p.runLine(restore + " --plan"); !strings.Contains(plan, ended) {
+			t.Errorf("the plan is\n%s\nexpected %q", plan, ended)
+		}
+		code, _, stderr := p.run(t.Context(), p.words(restore)...)
+		if code != program.ExitOK || !strings.Contains(stderr, ended) || !strings.Contains(stderr, "mkdir") {
+			t.Errorf("the restore exits with %d: %s\nexpected %q and mkdir", code, stderr, ended)
+		}
+
+		serve := p.words("gate --config ./vault/gate.yaml --min-free 1MiB")
+		p.expectExit(program.ExitUsage, "Mount its disk", serve...)
+		if err := os.Mkdir(p.file("vault/journal"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		p.gate = startCommand(t, nil, serve...)
+		testkit.Eventually(t, "the gate serves", func() bool {
+			return p.tryLine("gate promote --config ./vault/gate.yaml --yes") == nil
+		})
+
+		// No journal has the redemption, so the erasure needs the provider's help to find the folder.
+		erase := p.words("gate customer erase --config ./vault/gate.yaml --yes %s", passport)
+		p.expectExit(program.ExitOK, `repeat "dcann gate place add"`, erase...)
+		p.runLine("gate place add --config ./vault/gate.yaml %s files accounts/0", passport)
+		p.expectExit(program.ExitOK, "erased", erase...)
+		if _, err := os.Stat(p.storage.root + "/accounts/0/old.txt"); err == nil {
+			t.Error("the erased customer's file is left")
 		}
 	})
 }

@@ -79,4 +79,5 @@ func claimsError(claims []rows.Claim) error {
 }
 
 var errInDoubt = errors.New("the gate has lost writes, and cannot tell whether that folder is still this customer's. " +
+	`If it is, confirm that with "dcann gate place add", and erase again. ` +
 	`If it is somebody else's, keep it, and run "dcann gate place remove --keep-files" for it`)

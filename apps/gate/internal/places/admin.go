@@ -204,12 +204,18 @@ func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 
 // checkUnclaimed fails if the journal has given an overlapping folder to another passport.
 func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
-	if rival, found := t.RivalClaim(passport, folder); found {
+	switch rival, found := t.RivalClaim(passport, folder); {
+	case !found:
+		return nil
+	case rival.State == rows.Assigned:
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder whose assignment a restore has lost, and that stays "+
+			`reserved for the customer whose alias in the log is %s: repeat "dcann gate place add" for that customer, `+
+			`or release the folder with "dcann gate place remove --keep-files"`, folder, rival.Customer)
+	default:
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder that may still have files of an earlier customer, "+
 			`whose alias in the log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
 			orUnassign, folder, rival.Customer)
 	}
-	return nil
 }
 
 func checkFolder(folder string) error {

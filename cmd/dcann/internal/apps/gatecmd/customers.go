@@ -234,7 +234,8 @@ func newCustomerSetCommand(a *program.Session) *cobra.Command {
 		Use:   "set PASSPORT",
 		Short: "change a customer's label, plan or quota",
 		Long: `Changes only the values that you pass. A quota of 0 restores the gate's default. A quota below
-current usage deletes nothing, but blocks new files until usage is below it.`,
+current usage deletes nothing, but blocks new files until usage is below it. A gate with an upstream
+stores quotas, but does not enforce them.`,
 		Example:     "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}

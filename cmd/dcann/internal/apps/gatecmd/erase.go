@@ -93,8 +93,9 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 
 	if !done.Known {
 		o.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
-			"here or at another gate, this is the wrong passport: " +
-			`find the right one with "dcann gate customer list"`)
+			`here or at another gate, check the passport with "dcann gate customer list". ` +
+			"If a restore has lost this customer, a folder that you gave them at an upstream still has its files: " +
+			`repeat "dcann gate place add", and erase again`)
 		if done.Searching {
 			return o.Did(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
 		}

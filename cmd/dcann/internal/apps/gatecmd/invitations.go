@@ -75,7 +75,8 @@ names. For an account with several folders, put its rows next to each other.
 
 The command appends each account's first row to --out, with its code. That file is the only copy of
 the codes. Rows that cannot be invited are reported, and do not stop the others. You can rerun the
-command at any time: it skips accounts with an open or redeemed invitation, and replaces no code.`,
+command at any time: it skips accounts with an open or redeemed invitation, and replaces no code.
+If two accounts have the same folder, or one's folder is inside the other's, neither gets a code.`,
 		Example: `  dcann gate invite --config gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
   dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
 		Args:        cli.AtMost("LIST"),

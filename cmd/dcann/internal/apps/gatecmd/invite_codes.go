@@ -2,7 +2,7 @@ package gatecmd
 
 import (
 	"bytes"
-	"encoding/json/v2"
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
@@ -25,8 +25,11 @@ type codeFile struct {
 	file    *os.File
 	list    *table.Table
 	pending pendingBatch
+
+	hadCodes bool // before this run
 }
 
+// pendingBatch is saved with gob, because JSON cannot hold cells that are not UTF-8.
 type pendingBatch struct {
 	Accounts []account
 	Offset   int64 // the size of the output before this batch
@@ -34,15 +37,15 @@ type pendingBatch struct {
 
 var codeColumns = []string{"invitation", "valid_until"}
 
-// openCodeFile opens a new file, or the output of an earlier list with the same columns.
-func openCodeFile(path string, list *table.Table) (*codeFile, error) {
+// openCodeFile opens a new file, or the output of an earlier list with the same columns and encoding.
+func openCodeFile(path string, list *table.Table, isUTF8 bool) (*codeFile, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, errtag.Usagef("--out: %w", err)
 	}
 
 	f := &codeFile{file: file, list: list}
-	if err := f.prepare(); err != nil {
+	if err := f.prepare(isUTF8); err != nil {
 		f.close()
 		return nil, err
 	}
@@ -50,16 +53,20 @@ func openCodeFile(path string, list *table.Table) (*codeFile, error) {
 }
 
 // prepare locks the file, checks or writes its header, and reads the batch of an interrupted run.
-func (f *codeFile) prepare() error {
+func (f *codeFile) prepare(isUTF8 bool) error {
 	path := f.file.Name()
 	if err := syscall.Flock(int(f.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return errtag.Usagef("%s cannot be locked, perhaps because another dcann gate invite is writing it: %w", path, err)
 	}
-	if info, err := f.file.Stat(); err != nil || !info.Mode().IsRegular() {
+	info, err := f.file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
 		return errtag.Usagef("--out %s is not a regular file", path)
 	}
 
-	header := bytes.NewBufferString(table.BOM)
+	header := new(bytes.Buffer)
+	if isUTF8 {
+		header.WriteString(table.BOM)
+	}
 	w := f.writer(header)
 	if err := errors.Join(w.WriteHeader(), w.Flush()); err != nil {
 		return err
@@ -69,9 +76,10 @@ func (f *codeFile) prepare() error {
 		return err
 	}
 	if !bytes.HasPrefix(header.Bytes(), start) {
-		return errtag.Usagef("%s exists, and is not the unedited output for a list with these columns: name another file. "+
-			"The codes of earlier runs stay valid", path)
+		return errtag.Usagef("%s exists, and is not the unedited output for a list with these columns and this encoding: "+
+			"name another file. The codes of earlier runs stay valid", path)
 	}
+	f.hadCodes = info.Size() > int64(header.Len())
 
 	if err := f.file.Chmod(0o600); err != nil {
 		return err
@@ -84,7 +92,7 @@ func (f *codeFile) prepare() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil && json.Unmarshal(saved, &f.pending, json.RejectUnknownMembers(true)) != nil {
+	if err == nil && gob.NewDecoder(bytes.NewReader(saved)).Decode(&f.pending) != nil {
 		return errtag.Usagef("%s exists, and is not from an interrupted dcann gate invite: move it away", f.pendingPath())
 	}
 	return err
@@ -103,11 +111,11 @@ func (f *codeFile) begin(accounts []account) error {
 		return err
 	}
 	f.pending = pendingBatch{Accounts: accounts, Offset: size}
-	saved, err := json.Marshal(f.pending)
-	if err != nil {
+	var saved bytes.Buffer
+	if err := gob.NewEncoder(&saved).Encode(f.pending); err != nil {
 		return err
 	}
-	return durable.Replace(f.pendingPath(), saved, 0o600)
+	return durable.Replace(f.pendingPath(), saved.Bytes(), 0o600)
 }
 
 // finish appends the pending accounts that have got a code. It skips what an interrupted run has already written of them.

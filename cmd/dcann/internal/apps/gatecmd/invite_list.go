@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -21,23 +22,23 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// This file invites the accounts of a list. It holds one batch in memory, and leaves it to the gate to find what the list
-// repeats, and what an earlier run has issued.
+// This file invites the accounts of a list. It holds one batch in memory, and the whole list in a listIndex. The gate finds
+// repeated accounts, and what an earlier run has issued.
 
 // account is an account of a list, from one row or from several that follow each other.
 type account struct {
 	Cells   []string // of its first row
 	Request gate.InvitationRequest
 
-	line, lastLine int
-	problem        error // why it is not sent to the gate
+	Line, LastLine int
+	Problem        string // why it is not sent to the gate
 }
 
 func (a account) lines() string {
-	if a.line == a.lastLine {
-		return fmt.Sprintf("line %d", a.line)
+	if a.Line == a.LastLine {
+		return fmt.Sprintf("line %d", a.Line)
 	}
-	return fmt.Sprintf("lines %d to %d", a.line, a.lastLine)
+	return fmt.Sprintf("lines %d to %d", a.Line, a.LastLine)
 }
 
 // inviteCounts is the result of dcann gate invite with a list, in accounts.
@@ -69,7 +70,17 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 		return errtag.Usagef("%s: %v", path, err)
 	}
 
-	out, err := openCodeFile(opts.out, list.table)
+	list.index, err = newListIndex(filepath.Dir(opts.out))
+	if err != nil {
+		return errtag.Usagef("--out %s: %w", opts.out, err)
+	}
+	defer list.index.close()
+	batches, isUTF8, err := list.readAll()
+	if err != nil {
+		return errtag.Usagef("%s: %v", path, err)
+	}
+
+	out, err := openCodeFile(opts.out, list.table, isUTF8)
 	if err != nil {
 		return err
 	}
@@ -86,16 +97,16 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	call.Run = rand.Text()
 
 	var counts inviteCounts
-	for {
-		batch, err := list.batch()
+	for n := range batches {
+		batch, err := list.index.batch(n)
 		if err != nil {
-			return errtag.Usagef("%s: %v", path, err)
+			return err
 		}
-		if len(batch) == 0 {
-			return reportInvited(o, counts, opts.out)
+		for i := range batch {
+			batch[i].refuseSharedFolder(list.index)
 		}
 
-		valid := slices.DeleteFunc(slices.Clone(batch), func(a account) bool { return a.problem != nil })
+		valid := slices.DeleteFunc(slices.Clone(batch), func(a account) bool { return a.Problem != "" })
 		if err := out.begin(valid); err != nil {
 			return err
 		}
@@ -104,6 +115,22 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 			return err
 		}
 		counts.add(o, batch, results)
+	}
+
+	if out.hadCodes && counts.Invited > 0 {
+		o.Say("the new codes are the last %d rows of %s. If an account has several rows there, only its last code works. "+
+			"For a mail merge, give each run a new --out", counts.Invited, opts.out)
+	}
+	return reportInvited(o, counts, opts.out)
+}
+
+// refuseSharedFolder refuses an account whose folder another account of the list names too, since either row may be the wrong one.
+func (a *account) refuseSharedFolder(index *listIndex) {
+	for _, folder := range a.Request.Folders {
+		if line, found := index.rivalLine(folder.Path, a.Request.Profile.Label); found && a.Problem == "" {
+			a.Problem = fmt.Sprintf("the folder %.80q repeats or overlaps with another account's, on line %s: correct the wrong row",
+				folder.Path, line)
+		}
 	}
 }
 
@@ -131,8 +158,8 @@ func sendPending(ctx context.Context, o *operator, call admin.Call, out *codeFil
 func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitation) {
 	for _, a := range batch {
 		var result admin.Invitation
-		if a.problem != nil {
-			result.Refusal = a.problem.Error()
+		if a.Problem != "" {
+			result.Refusal = a.Problem
 		} else {
 			result = results[0]
 			results = results[1:]
@@ -155,7 +182,7 @@ func reportInvited(o *operator, c inviteCounts, out string) error {
 		c.Invited, c.Earlier, c.Refused, out)
 	if err == nil && c.Refused > 0 {
 		return errtag.Usagef("some accounts got no invitation: correct the lines above, and run the command again. " +
-			"If a folder is repeated or nested, the earlier row has got it, so check that row before you send its code")
+			`Codes of earlier runs stay valid: if one has the wrong folder, run "dcann gate invitation cancel"`)
 	}
 	return err
 }
@@ -165,6 +192,7 @@ type accountList struct {
 	table   *table.Table
 	columns map[string]int // by name; -1 if the list lacks the column
 	opts    *inviteOptions
+	index   *listIndex
 	ahead   *account // from the row after the last batch
 }
 
@@ -201,6 +229,47 @@ func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList,
 	return l, nil
 }
 
+// readAll reads the list into its index. isUTF8 says whether all cells are UTF-8 that may reach the output.
+func (l *accountList) readAll() (batches int, isUTF8 bool, _ error) {
+	isUTF8 = allUTF8(l.table.Header.Cells...)
+	for ; ; batches++ {
+		batch, err := l.batch()
+		if err != nil || len(batch) == 0 {
+			return batches, isUTF8, err
+		}
+		if err := l.index.addBatch(batches, batch); err != nil {
+			return 0, false, err
+		}
+
+		for _, a := range batch {
+			if a.Problem == "" && !allUTF8(a.Cells...) {
+				isUTF8 = false
+			}
+		}
+	}
+}
+
+func allUTF8(cells ...string) bool { return utf8.ValidString(strings.Join(cells, " ")) }
+
+// indexFolder adds a row's folder to the index, even if the row is refused.
+func (l *accountList) indexFolder(row table.Row) error {
+	column := l.columns["folder"]
+	if column < 0 {
+		return nil
+	}
+
+	candidates := []string{row.Cell(column)}
+	if len(row.Cells) != len(l.table.Header.Cells) { // the folder may have slipped into any column
+		candidates = append(candidates, row.Cells...)
+	}
+	for _, cell := range candidates {
+		if err := l.index.addFolder(strings.TrimSpace(cell), row.Cell(l.table.Key), row.Line); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // A batch ends with the account that reaches one of these limits.
 const (
 	batchAccounts = 250
@@ -223,6 +292,10 @@ func (l *accountList) batch() (all []account, _ error) {
 			return nil, err
 		}
 
+		if err := l.indexFolder(row); err != nil {
+			return nil, err
+		}
+
 		next := l.parse(row)
 		switch label := next.Request.Profile.Label; {
 		case len(all) > 0 && label != "" && label == all[len(all)-1].Request.Profile.Label:
@@ -241,7 +314,7 @@ func (l *accountList) batch() (all []account, _ error) {
 
 func (l *accountList) parse(row table.Row) account {
 	cell := func(name string) string { return row.Cell(l.columns[name]) }
-	a := account{Cells: row.Cells, line: row.Line, lastLine: row.Line}
+	a := account{Cells: row.Cells, Line: row.Line, LastLine: row.Line}
 	a.Request.Secret = strings.ToLower(rand.Text())
 
 	profile := &a.Request.Profile
@@ -251,7 +324,7 @@ func (l *accountList) parse(row table.Row) account {
 	if quota := cell("quota"); quota != "" {
 		size, err := input.Size(quota)
 		if err != nil {
-			a.problem = fmt.Errorf("quota %.40q: %w", quota, err)
+			a.Problem = fmt.Sprintf("quota %.40q: %v", quota, err)
 		}
 		profile.QuotaBytes = int64(size)
 	}
@@ -265,29 +338,30 @@ func (l *accountList) parse(row table.Row) account {
 	}
 
 	switch {
-	case !utf8.ValidString(strings.Join(row.Cells, " ")):
-		a.problem = errors.New("the row is not UTF-8: save the list as CSV UTF-8")
+	case !allUTF8(profile.Label, cell("folder"), cell("class"), cell("strand"), cell("plan"), cell("quota")):
+		a.Problem = "the account, folder, class, strand, plan or quota is not UTF-8: save the list as CSV UTF-8"
 	case len(row.Cells) > len(l.table.Header.Cells) && strings.Join(row.Cells[len(l.table.Header.Cells):], "") != "":
-		a.problem = fmt.Errorf("the row has more cells than the header: put quotes around a cell that contains %q", l.table.Separator())
+		a.Problem = fmt.Sprintf("the row has more cells than the header: put quotes around a cell that contains %q",
+			l.table.Separator())
 	case profile.Label == "":
-		a.problem = fmt.Errorf("the cell of the column %q is empty", l.opts.column)
+		a.Problem = fmt.Sprintf("the cell of the column %q is empty", l.opts.column)
 	}
 	return a
 }
 
 // merge adds the next row of the same account.
 func (a *account) merge(next account) {
-	a.lastLine = next.line
-	a.problem = cmp.Or(a.problem, next.problem)
+	a.LastLine = next.Line
+	a.Problem = cmp.Or(a.Problem, next.Problem)
 
 	switch {
-	case a.problem != nil:
+	case a.Problem != "":
 	case next.Request.Folders == nil:
-		a.problem = errors.New("the account is repeated: remove one row")
+		a.Problem = "the account is repeated: remove one row"
 	case next.Request.Profile != a.Request.Profile:
-		a.problem = errors.New("the account's rows differ in plan or quota: give each the same")
+		a.Problem = "the account's rows differ in plan or quota: give each the same"
 	case len(a.Request.Folders) == gate.MaxInvitedFolders:
-		a.problem = fmt.Errorf("an account can have at most %d folders", gate.MaxInvitedFolders)
+		a.Problem = fmt.Sprintf("an account can have at most %d folders", gate.MaxInvitedFolders)
 	default:
 		a.Request.Folders = append(a.Request.Folders, next.Request.Folders...)
 	}

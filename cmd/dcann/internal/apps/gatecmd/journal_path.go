@@ -38,6 +38,17 @@ func (r *role) checkJournalPath(s *settings.Settings) error {
 	return nil
 }
 
+// checkJournalDir fails if the journal's directory is missing. Neither the gate nor a restore creates it, because a new journal
+// there would hide the real one on a disk that is not mounted.
+func (r *role) checkJournalDir(s *settings.Settings) error {
+	dir := filepath.Dir(r.revocationsPath(s))
+	if !isAbsent(dir) {
+		return nil
+	}
+	return errtag.Usagef("the gate cannot start without %s, the directory of its revocation journal. Mount its disk. "+
+		"If the journal is lost or the gate is new, run this as the gate's user: mkdir -p -m 700 %[1]s", dir)
+}
+
 // lacksJournal reports whether a local store has no journal.
 func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))

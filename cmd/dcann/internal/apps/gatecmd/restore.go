@@ -278,10 +278,26 @@ func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 		return
 	}
 
+	if o.role.stores.upstream != "" && lackedJournal(done) {
+		a.Say("WARNING: %s", gatebackups.InvitationsEnd)
+	}
+	if err := o.role.checkJournalDir(o.settings); err != nil {
+		a.Say("WARNING: %v", err)
+	}
 	a.Say("the access counts of grants are reset: a company may repeat the accesses that it has made since the backup")
 	if o.role.stores.bucket != "" || o.role.stores.upstream != "" {
 		a.Say(`the restored gate serves, but its jobs delete nothing in the bucket or the upstream until you run "dcann gate promote"`)
 	}
+}
+
+// lackedJournal reports whether a restore had less than the whole of a journal that it needed.
+func lackedJournal(done gate.Restored) bool {
+	for _, j := range done.Journals() {
+		if j.State == gate.JournalCopy || j.State == gate.JournalShort || j.State == gate.JournalMissing {
+			return true
+		}
+	}
+	return len(done.Journals()) == 0
 }
 
 // findings describes the result of a rehearsal, and warns of what it could not check.

@@ -1,0 +1,129 @@
+package gatecmd
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/gob"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// listIndex holds a whole list on disk: its batches, and the folders that its rows name. So the command knows of a repeated
+// folder before it issues the first code, and its memory does not grow with the list.
+type listIndex struct {
+	db      *bolt.DB
+	tx      *bolt.Tx
+	unsaved int // bytes that tx has in memory
+}
+
+var (
+	batchBucket  = []byte("batches") // by their number
+	folderBucket = []byte("folders") // folderKey, a zero byte and the account's hash lead to a line
+)
+
+// newListIndex creates an index in dir. Its file has no name, so that not even a kill leaves it behind.
+func newListIndex(dir string) (*listIndex, error) {
+	file, err := os.CreateTemp(dir, ".dcann-invite-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.Remove(file.Name())
+
+	opened := func(string, int, os.FileMode) (*os.File, error) { return file, nil }
+	db, err := bolt.Open(file.Name(), 0o600, &bolt.Options{OpenFile: opened, NoSync: true, NoGrowSync: true})
+	if err != nil {
+		return nil, err
+	}
+
+	x := &listIndex{db: db}
+	if x.tx, err = db.Begin(true); err != nil {
+		x.close()
+		return nil, err
+	}
+	return x, nil
+}
+
+func (x *listIndex) close() {
+	if x.tx != nil {
+		_ = x.tx.Rollback()
+	}
+	_ = x.db.Close() // the file is discarded
+}
+
+func (x *listIndex) put(bucket, key, value []byte) error {
+	if x.unsaved > 64<<10 {
+		x.unsaved = 0
+		err := x.tx.Commit()
+		if err != nil {
+			return err
+		}
+		if x.tx, err = x.db.Begin(true); err != nil {
+			return err
+		}
+	}
+
+	b, err := x.tx.CreateBucketIfNotExists(bucket)
+	if err != nil {
+		return err
+	}
+	x.unsaved += len(key) + len(value)
+	return b.Put(key, value)
+}
+
+func batchKey(n int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
+
+func (x *listIndex) addBatch(n int, batch []account) error {
+	var saved bytes.Buffer
+	if err := gob.NewEncoder(&saved).Encode(batch); err != nil {
+		return err
+	}
+	return x.put(batchBucket, batchKey(n), saved.Bytes())
+}
+
+func (x *listIndex) batch(n int) (batch []account, _ error) {
+	err := gob.NewDecoder(bytes.NewReader(x.tx.Bucket(batchBucket).Get(batchKey(n)))).Decode(&batch)
+	return batch, err
+}
+
+// folderKey returns a folder as /a/b/, also if it has slashes for which the gate would refuse it.
+func folderKey(folder string) string {
+	const longest = 4 << 10 // bbolt limits its keys
+	folder = strings.ReplaceAll(folder[:min(len(folder), longest)], `\`, "/")
+	return path.Clean("/"+folder) + "/"
+}
+
+// addFolder notes that an account names a folder on a line.
+func (x *listIndex) addFolder(folder, label string, line int) error {
+	owner := sha256.Sum256([]byte(label))
+	return x.put(folderBucket, append([]byte(folderKey(folder)+"\x00"), owner[:]...), []byte(strconv.Itoa(line)))
+}
+
+// rivalLine returns a line on which another account names this folder, one of its parents, or a folder inside it. The folder
+// must be in the index.
+func (x *listIndex) rivalLine(folder, label string) (line string, found bool) {
+	key := folderKey(folder)
+	if key == "//" { // an empty cell, which the gate refuses
+		return "", false
+	}
+
+	prefixes := []string{key}
+	for parent := path.Dir(path.Clean(key)); parent != "/"; parent = path.Dir(parent) {
+		prefixes = append(prefixes, parent+"/\x00")
+	}
+
+	owner := sha256.Sum256([]byte(label))
+	c := x.tx.Bucket(folderBucket).Cursor()
+	for _, prefix := range prefixes {
+		for k, v := c.Seek([]byte(prefix)); bytes.HasPrefix(k, []byte(prefix)); k, v = c.Next() {
+			if !bytes.HasSuffix(k, owner[:]) {
+				return string(v), true
+			}
+		}
+	}
+	return "", false
+}
