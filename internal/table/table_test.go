@@ -84,12 +84,29 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 	}
 }
 
+func TestTypedQuotesKeepOtherCells(t *testing.T) {
+	for typed, want := range map[string]string{
+		`"Big" Joe`:          `"Big" Joe`,
+		`"Berg, Anna" `:      `Berg, Anna`,
+		` "Berg, ""A"""`:     `Berg, "A"`,
+		`"Joe "Big" Miller"`: `"Joe "Big" Miller"`,
+		`5" disk`:            `5" disk`,
+	} {
+		text := expand("name,passport,note,city\n" + typed + ",$A,\"a,\"\" \nb\", Ulm\n")
+		row, err := must(Open(strings.NewReader(text), Identifiers(""))).Next()
+		if want := []string{want, expand("$A"), "a,\" \nb", " Ulm"}; !slices.Equal(row.Cells, want) || err != nil {
+			t.Errorf("%s: got %q, %v, want %q", typed, row.Cells, err, want)
+		}
+	}
+}
+
 func TestBadTableErrorsNameTheCause(t *testing.T) {
 	tests := map[string]struct{ text, columnFlag, want string }{
 		"a workbook":         {text: "PK\x03\x04\x14\x00", want: "save a workbook as CSV"},
 		"not UTF-8":          {text: "K\xe4ufer,b\n$A,$B\n", columnFlag: "Käufer", want: "the header is not UTF-8"},
-		"text after a quote": {text: "a,b\n\"Big\" Joe,$A\n2,$B\n", want: "line 2: a cell begins with a quote"},
-		"no header above it": {text: "\"Big\" Joe,$A\n2,$B\n", want: "line 1: a cell begins with a quote"},
+		"joined cells":       {text: "a,b,c\n$A,\"x,5\" disk\n$B,y,z\n", want: "line 2: a cell begins with a quote"},
+		"open, then quoted":  {text: "a,b,c\n$A,\"x,\"y\"\n$B,y,z\n", want: "line 2: a cell begins with a quote"},
+		"open, then bare":    {text: "a,b\n$A,\"x\n5\" disk,$B\n", want: "line 2: a cell begins with a quote"},
 		"bare, then open":    {text: "a,b,c\n$A,5\" disk,\"x\n$B,y,z\n", want: "line 2: a cell begins with a quote"},
 		"open, above no key": {text: "a,b\n$A,\"x\n,y\n", want: "line 2: a cell begins with a quote"},
 		"endless line ends":  {text: "a,b\n1,$A\n\"" + strings.Repeat("\n", maxRow), want: "line 3: the row has more than"},
