@@ -160,6 +160,19 @@ func TestResolveListKeepsCellsInEachEncoding(t *testing.T) {
 	})
 }
 
+func TestResolveListMarksUTF8AfterLongASCII(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		ascii := "name,passport\n" + strings.Repeat(strings.Repeat("x", 9000)+","+unregisteredID+"\n", 30)
+		for name, header := range map[string]string{"Müller": "\ufeffname,", "M\xfcller": "name,"} {
+			got := p.mustRun("resolve", p.writeFile("list.csv", ascii+name+","+unregisteredID+"\n"), "-o", "csv")
+			if !strings.HasPrefix(got, header) || !strings.Contains(got, "\n"+name+",") {
+				t.Errorf("got %.20q, want %q, and later %q", got, header, name)
+			}
+		}
+	})
+}
+
 func TestCSVEscapesOnlyControlCharactersOfTheList(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))

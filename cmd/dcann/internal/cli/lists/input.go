@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -150,6 +152,12 @@ func (l *Reader) begin() (err error) {
 	l.Table, err = table.Open(counting{in, &l.read}, table.Identifiers(l.column))
 	if err != nil {
 		return err
+	}
+
+	// A CSV result names its encoding before the first row, so check the whole file. A pipe cannot be read twice.
+	if f, ok := in.(io.ReaderAt); ok && l.size > 0 && l.session.Output == "csv" && !l.Table.IsUTF8 {
+		_, err := io.Copy(io.Discard, transform.NewReader(io.NewSectionReader(f, 0, l.size), encoding.UTF8Validator))
+		l.Table.IsUTF8 = err == nil
 	}
 	l.sayLayout()
 	l.ended = false
