@@ -136,7 +136,7 @@ async function resolveAt(t, world, addresses, onLookup = () => {}) {
 test('a slow address is reached although the next one fails', async (t) => {
   const world = await play(t)
   const release = await stall(t, world.port)
-  await resolveAt(t, world, ['127.0.0.2', '::1'], () => setTimeout(release, 500))
+  await resolveAt(t, world, ['127.0.0.2', '::1'], () => setTimeout(release, 2500))
 })
 
 test('a dead address does not hold up the next one', async (t) => {

@@ -17,6 +17,7 @@ async function playWithProxy(t, proxyByName) {
     t.after(() => socket.destroy())
     socket.on('error', () => {})
     if (proxy.garbage !== undefined) socket.end(proxy.garbage)
+    else if (req.url === proxy.slow) setTimeout(() => socket.end('HTTP/1.1 407 No\r\n\r\n'), 2500)
     else if (proxy.status) socket.end(`HTTP/1.1 ${proxy.status} No\r\n\r\n`)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -74,6 +75,11 @@ test('the proxy gets each public address of a name in turn, and no other', async
   await failsWithoutPassword(world.resume(), 'private-address')
   const targets = proxy.requests.map(([target]) => target)
   assert.deepEqual(targets, ['11.0.0.2:443', '[2600::1]:443'])
+
+  // A slow response for the first address is awaited, although the second fails.
+  addresses = ['11.0.0.2', '2600::1']
+  proxy.slow = '11.0.0.2:443'
+  await failsWithoutPassword(world.resume(), 'proxy-refused')
 })
 
 for (const proxyByName of [false, true]) {

@@ -15,7 +15,7 @@ from ._errors import DcannError
 
 T = TypeVar("T")
 
-ATTEMPT_TIMEOUT = 2  # seconds for each address but the last
+ATTEMPT_TIMEOUT = 2.0  # seconds for an address's first turn, if others are waiting
 
 
 def connect_to(deadline: Deadline, url: SplitResult, timeout: float) -> socket.socket:
@@ -48,15 +48,19 @@ def addresses_of(deadline: Deadline, url: SplitResult) -> list[str]:
 
 
 def try_each(addresses: list[str], end: float, open_one: Callable[[str, float], socket.socket]) -> socket.socket:
-    """Call open_one with each address and the end of its attempt, until one succeeds. Otherwise raise the first error."""
-    errors: list[Exception] = []
-    for address in alternate_families(addresses):
-        is_last = len(errors) == len(addresses) - 1
+    """Call open_one with each address and the end of its attempt, until one succeeds. Otherwise raise the first one's error."""
+    errors: dict[str, Exception] = {}
+    waiting = [(address, ATTEMPT_TIMEOUT) for address in alternate_families(addresses)]
+    while waiting:
+        address, seconds = waiting.pop(0)
+        limit = min(end, time.monotonic() + seconds) if waiting else end
         try:
-            return open_one(address, end if is_last else min(end, time.monotonic() + ATTEMPT_TIMEOUT))
+            return open_one(address, limit)
         except (OSError, DcannError) as error:
-            errors.append(error)
-    raise errors[0]
+            errors[address] = error
+            if limit < end and isinstance(error.__cause__ or error, TimeoutError):  # it may only be slow
+                waiting.append((address, 4 * seconds))
+    raise errors[addresses[0]]
 
 
 def alternate_families(addresses: list[str]) -> list[str]:

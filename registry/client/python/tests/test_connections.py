@@ -98,7 +98,7 @@ class Addresses(ServerTest):
             listener.accept()[0].close()
             self.server.process_request(*listener.accept())
 
-        timer = threading.Timer(0.5, accept)
+        timer = threading.Timer(2.5, accept)
         timer.daemon = True
         timer.start()
         self.resolve_at(["127.0.0.2"] + ["::1"], timeout=30)

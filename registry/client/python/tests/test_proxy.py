@@ -1,8 +1,10 @@
 """Tests what the library sends to a proxy. This proxy opens no tunnel: the suite recipes uses a real one."""
 
 import base64
+import time
 import traceback
 from contextlib import contextmanager
+from unittest import mock
 
 from .server import SHARED, ServerTest
 
@@ -37,6 +39,17 @@ class Proxy(ServerTest):
         self.routes[TARGET] = lambda handler: None
         with self.fails_without_password("aborted"):
             company.resume(SHARED["grants"]["minimal"], deadline=0.3)
+
+    def test_slow_proxy_is_awaited_although_the_next_address_fails(self):
+        def refuse_slowly(handler):
+            time.sleep(2.5)
+            handler.send(407, "", {})
+
+        self.origin = "https://vault.example"
+        self.routes["11.0.0.2:443"] = refuse_slowly
+        self.routes["[2600::1]:443"] = (503, "", {})
+        with mock.patch("dcann._proxy.gate_addresses", return_value=["11.0.0.2", "2600::1"]), self.fails("proxy-refused"):
+            self.resume(proxy=self.proxy)
 
     def test_proxy_gets_no_private_address_and_no_call_to_the_resolver(self):
         self.resume(proxy=self.proxy)
