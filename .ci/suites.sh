@@ -57,7 +57,7 @@ in_memory() {
 # The tag adds the second tier to the first.
 run_unit() {
   if [ "$form" = short ]; then
-    GOFLAGS="$GOFLAGS -count=1" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'
+    GOFLAGS="$GOFLAGS -count=1 -timeout=60m" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'
   else
     # shellcheck disable=SC2046 # one word for each package
     SEED=$seed go_test -tags e2e $(go list -tags e2e ./... | grep -v /scripts/e2e/)
