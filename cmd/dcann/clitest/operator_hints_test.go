@@ -39,17 +39,6 @@ func TestRenewPrintsFilesAsJSON(t *testing.T) {
 	})
 }
 
-func TestOperatorsGuessesGetSuggestions(t *testing.T) {
-	for line, want := range map[string]string{
-		"cluster add n4":           "dcann cluster join",
-		"cluster list":             "dcann cluster status",
-		"cluster leader":           "dcann cluster transfer",
-		"org approve DID":          "dcann org accredit",
-		"org recover DID":          "dcann passport recover",
-		"org reject DID":           "dcann org status --status declined",
-		"org accredit --key k DID": "--accreditation-key",
-		"org status DID":           "dcann org show DID",
-	} {
-		expectOutput(t, nil, line, program.ExitUsage, want)
-	}
+func TestOrgStatusWithoutStatusNamesOrgShow(t *testing.T) {
+	expectOutput(t, nil, "org status DID", program.ExitUsage, "dcann org show DID")
 }

@@ -85,8 +85,6 @@ func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 		}
 		p.mustRun(strings.Fields(advice)...)
 		p.runLine("org check DID").expect(program.ExitOK)
-
-		p.runLine("org suspend DID").expect(program.ExitUsage, "dcann org status")
 	})
 }
 

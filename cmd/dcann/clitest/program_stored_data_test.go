@@ -126,8 +126,11 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
 	// A pipeline gets its backup, because its last command would otherwise store an empty one without an error.
-	piped := backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
-	c.runLine("backup show %s", c.writeFile("piped.backup", piped.stdout))
+	var piped strings.Builder // a result's stdout is trimmed, and a backup may end with the byte of a space
+	c.stdoutCopy = &piped
+	backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
+	c.stdoutCopy = nil
+	c.runLine("backup show %s", c.writeFile("piped.backup", piped.String()))
 
 	// A classic and a post-quantum key cannot encrypt one file.
 	mixed := newRecipient(t) + ", " + rogue.Must(age.GenerateHybridIdentity()).Recipient().String()
