@@ -52,6 +52,7 @@ type Cluster struct {
 	handover      *handover.Coordinator
 	stepDown      *handover.StepDown
 	candidacy     *handover.Candidacy
+	earlyElection *handover.EarlyElection
 	self          *membership.Self
 	duplicates    *membership.Duplicates
 	eligibility   *membership.Eligibility

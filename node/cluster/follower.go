@@ -43,6 +43,7 @@ type follower struct {
 	health       *health.Monitor
 	witnessProbe *publish.WitnessProbe
 	candidacy    *handover.Candidacy
+	election     *handover.EarlyElection
 	self         *membership.Self
 	duplicates   *membership.Duplicates
 	retention    *maintenance.Retention
@@ -78,10 +79,13 @@ func (f *follower) tick() {
 	f.freshness.recordApplied(f.machine.Applied())
 
 	leader := f.raft.LeaderName()
+	if leader != "" {
+		f.candidacy.RecordLeader(now)
+	}
+	f.election.Watch(leader)
 	if leader == "" {
 		return
 	}
-	f.candidacy.RecordLeader(now)
 	f.recordLeader(leader, f.raft.CurrentTerm())
 
 	f.renewIfDue(now, leader)

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,12 +52,16 @@ type memNet struct {
 
 	dropsEntries func(from string) bool // may be nil; set before a node starts
 
+	// hidesRefusal says whether a node gets no error number for a refused connection. It may be nil, and is called with mu held.
+	hidesRefusal func(from string) bool
+
 	admits func(at, from string) bool // whether node at accepts calls and connections of node from
 }
 
 // link is one direction between two nodes.
 type link struct {
 	cut                       bool
+	rejects                   bool    // refuses new connections and calls, as a firewall can
 	holdRequests, holdAnswers bool    // hold back Raft's requests or answers
 	loss                      float64 // probability that a call is lost, or a connection breaks at a write
 	delay                     time.Duration
@@ -142,6 +147,16 @@ func (n *memNet) refuse(name string) {
 	n.breakPipes(name)
 	n.mu.Unlock()
 	n.clearFaults()
+}
+
+// reject resets the connections of a running node, and refuses new ones in both directions, until clearFaults. To the others
+// it looks as if the node's process were gone.
+func (n *memNet) reject(name string) {
+	n.change(name, "*", func(l *link) { l.rejects = true })
+	n.change("*", name, func(l *link) { l.rejects = true })
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.breakPipes(name)
 }
 
 // admitted returns an error if one node (at) refuses another (from). It is called without mu held, since the
@@ -303,10 +318,15 @@ func (l *memLinks) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 func (l *memLinks) reach(name string) (*memLinks, error) {
 	address, ok := l.addressOf(name)
 	other := l.net.nodes[name]
-	if !ok || other == nil || other.address != address || l.net.nodes[l.name] != l {
+	isUp := ok && other != nil && other.address == address
+	if isUp && l.net.nodes[l.name] == l && !l.net.link(l.name, name).rejects {
+		return other, nil
+	}
+
+	if l.net.hidesRefusal != nil && l.net.hidesRefusal(l.name) {
 		return nil, fmt.Errorf("%s (%q): connection refused", name, address)
 	}
-	return other, nil
+	return nil, fmt.Errorf("%s (%q): %w", name, address, syscall.ECONNREFUSED)
 }
 
 // Call implements Links.

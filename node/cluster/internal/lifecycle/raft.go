@@ -19,6 +19,8 @@ const LeaderPollInterval = 20 * time.Millisecond
 type Raft struct {
 	*raft.Raft
 	started chan struct{}
+
+	reloading sync.Mutex
 }
 
 // NewRaft returns a handle without an instance.
@@ -47,6 +49,16 @@ func (r *Raft) LeaderName() string {
 
 // Members returns the latest Raft configuration that this node knows. It may not be committed yet.
 func (r *Raft) Members() raft.Configuration { return r.GetConfiguration().Configuration() }
+
+// Reconfigure changes some of Raft's settings. Unlike ReloadConfig, it cannot undo a concurrent change of the others.
+func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
+	r.reloading.Lock()
+	defer r.reloading.Unlock()
+
+	config := r.ReloadableConfig()
+	change(&config)
+	return r.ReloadConfig(config)
+}
 
 // NotAppended reports whether the error of a Raft future guarantees that the entry is not in the log and never will be.
 // After any other error, the outcome is unknown.

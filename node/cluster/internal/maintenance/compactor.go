@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/node/state"
+	"github.com/hashicorp/raft"
 )
 
 // SnapshotLogFactor multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
@@ -93,9 +94,7 @@ func (c *Compactor) trim(keep uint64) error {
 // Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes
 // the state before any entry is deleted. The caller holds Compacting.
 func (c *Compactor) Truncate(keep uint64) error {
-	config := c.Raft.ReloadableConfig()
-	config.TrailingLogs = max(keep, 1)
-	if err := c.Raft.ReloadConfig(config); err != nil {
+	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(keep, 1) }); err != nil {
 		return err
 	}
 

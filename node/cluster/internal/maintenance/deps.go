@@ -19,8 +19,7 @@ type Raft interface {
 // SnapshotRaft has Raft take a snapshot and truncate its log. Only the Compactor has it.
 type SnapshotRaft interface {
 	LastIndex() uint64
-	ReloadableConfig() raft.ReloadableConfig
-	ReloadConfig(config raft.ReloadableConfig) error
+	Reconfigure(change func(*raft.ReloadableConfig)) error
 	Snapshot() raft.SnapshotFuture
 }
 

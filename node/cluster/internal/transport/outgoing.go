@@ -112,10 +112,16 @@ func (f *Filter) RequestPreVote(
 		return peerrpc.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
 			f.Name)
 	}
-	if err := f.Candidacy.CheckPreVote(); err != nil {
-		return err
-	}
-	return preVoter.RequestPreVote(id, target, request, response)
+
+	granted, err := f.EarlyElection.Canvass(id, request.Term, func() (bool, error) {
+		if err := f.Candidacy.CheckPreVote(); err != nil {
+			return false, err
+		}
+		err := preVoter.RequestPreVote(id, target, request, response)
+		return response.Granted, err
+	})
+	response.Granted = granted
+	return err
 }
 
 // withoutCodec returns the network's error that Raft's codec has wrapped, which errors.As would not find.
