@@ -53,6 +53,7 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 		}
 	}
 
+	l.proved.contacted.Store(true)
 	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 

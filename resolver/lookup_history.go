@@ -62,6 +62,7 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 	if b.Record.From > 0 {
 		b.Record.SkipTo(known.From())
 	}
+	l.askProvidersEarly(b)
 	a, err := l.verifyAndCache(ctx, b)
 	return b, a, err
 }

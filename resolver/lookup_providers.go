@@ -75,6 +75,9 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 // shareProvider fetches and verifies a provider's history once for all concurrent lookups of its customers. The history
 // can be several megabytes.
 func (l *lookup) shareProvider(provider registry.ID) *sharedStep {
+	if step := l.earlyProviders[provider]; step != nil {
+		return step
+	}
 	return l.share("provider "+string(provider), func(ctx context.Context, l *lookup) error {
 		b, a, err := l.prove(ctx, provider, "")
 		if err != nil {

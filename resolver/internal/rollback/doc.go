@@ -16,6 +16,7 @@
 //  4. The signatures, the quorum, the Merkle proofs and the record's history are valid: proof.Verify.
 //  5. The checkpoint is consistent with the largest one seen before: audit.CompareSeals, and a consistency proof.
 //  6. The first checkpoint of a log agrees with those of its witnesses, of which enough have responded: [WitnessesSuffice].
+//     They have responded after the node, or have reached its checkpoint: [WitnessesReach].
 //  7. No restore has replaced the log: [CurrentLog.Next].
 //  8. No subject has fewer entries than before: [Count.Merge]. What a restore lost was signed again: [Decide], [Unrepaired].
 //  9. No status is signed by an accreditation key that a lost policy has removed: [RemovedKeys.SignedLastStatus].

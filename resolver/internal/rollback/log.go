@@ -53,6 +53,17 @@ func WitnessesSuffice(seen []proof.Checkpoint, errs []error, needsCosignatures b
 	return hasCheckpoint || allResponded || oneResponded && needsCosignatures
 }
 
+// WitnessesReach reports whether each witness that has not failed has a checkpoint of at least this size. Only then do responses
+// from before the node's settle whether its checkpoint is a fork: a witness that was behind may have seen another branch since.
+func WitnessesReach(size int64, seen []proof.Checkpoint, errs []error) bool {
+	for i, c := range seen {
+		if errs[i] == nil && c.Size < size {
+			return false
+		}
+	}
+	return true
+}
+
 // CurrentLog is the stored form of a country's newest log.
 type CurrentLog struct {
 	Origin    string `json:"origin"`
