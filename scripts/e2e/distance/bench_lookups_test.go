@@ -79,9 +79,9 @@ func (b *bench) firstLookups() {
 		quiet[i] = b.untilAnswered(resolver, ids[2*i+1], &quietFailed)
 	})
 
-	report("first contact", "≤ 3 s", fmt.Sprintf("%.2f s", median(first)),
-		fmt.Sprintf("at most %.2f s; %d tries failed; before it, %.1f s to start and fetch the root zone",
-			slices.Max(first), firstFailed.Load(), median(start)))
+	report("first contact", "≤ 6 round trips", fmt.Sprintf("%.1f", median(first)/distance.RoundTrip.Seconds()),
+		fmt.Sprintf("%.2f s, at most %.2f s; %d tries failed; before it, %.1f s to start and fetch the root zone",
+			median(first), slices.Max(first), firstFailed.Load(), median(start)))
 	report("the first lookup after a quiet minute", "≤ 5 round trips",
 		fmt.Sprintf("%.1f", median(quiet)/distance.RoundTrip.Seconds()),
 		fmt.Sprintf("%.2f s, at most %.2f s; %d tries failed", median(quiet), slices.Max(quiet), quietFailed.Load()))
