@@ -141,7 +141,8 @@ info:
       and the OpenAPI file. Responses of less than 1 KiB are never compressed, and nothing is compressed while the node is short
       of memory. An error has the same `Vary` header as the successful response.
     - **Headers.** Any response may include `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and
-      `X-Content-Type-Options`. Every path that supports `GET` also supports `HEAD`.
+      `X-Content-Type-Options`. A lookup may omit `Access-Control-Expose-Headers` if its request has neither `Origin` nor
+      `Via`. Every path that supports `GET` also supports `HEAD`.
 
     The examples in this reference come from `dcann demo`, which runs the test countries `xz` and `xy`. The identifiers in the
     examples do not exist in your registry. `FORMAT.md`, the specification of signed data and proofs, is in the `registry`
