@@ -31,7 +31,7 @@ measure_resolves() {
   [ "$small" -le 10000 ] || settle "$node_pid"
   start_echo "$ids"
   head -n 1 "$ids" >"$base/hot.ids"
-  resolves_row "$base/hot.ids" 'resolves of one passport' 0.93
+  resolves_row "$base/hot.ids" 'resolves of one passport' 0.8
   resolves_row "$ids" "random resolves among $small passports"
   end echo
   stop_node TERM

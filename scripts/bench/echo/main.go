@@ -101,7 +101,9 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 
 	header := answer.Header
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
-	if len(answer.TransferEncoding) == 0 {
+	// Like the node, leave a short body's length to net/http. As a ninth header, it would slow down only this handler.
+	const autoLengthBytes = 2048
+	if len(answer.TransferEncoding) == 0 && len(body) > autoLengthBytes {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}
 	}
 	return &sample{status: answer.StatusCode, header: header, body: body}, nil

@@ -158,20 +158,16 @@ func (r *run) lookups() error {
 	return nil
 }
 
-// lookupsBesideWrites measures latency at half of the load that the node can serve. It takes one long round, so that the node
-// compacts meanwhile.
+// lookupsBesideWrites measures latency at a fixed rate. It takes one long round, so that the node compacts meanwhile.
 func (r *run) lookupsBesideWrites() error {
-	writeRate, err := r.node.HalfLoad(r.grown, r.duration)
-	if err != nil {
-		return err
-	}
-	mixed, err := r.node.LookupsBesideWrites(r.grown, writeRate, 3*time.Duration(r.rounds)*r.duration)
+	mixed, err := r.node.LookupsBesideWrites(r.grown, 3*time.Duration(r.rounds)*r.duration)
 	if err != nil {
 		return err
 	}
 
-	r.report("half load, lookups a second", mixed.Lookups.PerSecond)
-	r.report("half load, writes a second", mixed.WritesPerSecond)
+	r.report("fixed load, lookups a second", mixed.Lookups.PerSecond)
+	r.report("fixed load, writes a second", mixed.WritesPerSecond)
+	r.report("fixed load, idle CPU in %", mixed.IdlePercent)
 	r.report("lookup beside writes, median µs", mixed.Lookups.P50Micros)
 	r.report("lookup beside writes, p99 µs", mixed.Lookups.P99Micros)
 	return nil

@@ -32,21 +32,16 @@ func (r *run) compare() (err error) {
 		return err
 	}
 
-	// Both get half of what the slower one can serve. Finding that out also fills their caches.
-	var rates [2]int
-	for i, n := range nodes {
-		rates[i], err = n.HalfLoad(r.grownAt(n), r.roundTime())
-		if err != nil {
+	for _, n := range nodes {
+		if _, err := n.Lookups(r.roundTime()); err != nil { // fills the caches
 			return err
 		}
 	}
-	writeRate := min(rates[0], rates[1])
-	mixed := fmt.Sprintf("%d lookups beside %d writes a second", measure.LookupsPerWrite*writeRate, writeRate)
-	mixedRound := func(n *measure.Node) ([]float64, error) { return r.mixedRound(n, writeRate) }
+	mixed := fmt.Sprintf("%d lookups beside %d writes a second", measure.MixedLookups, measure.MixedWrites)
 
 	for _, w := range []work{
 		{"a lookup", []string{"µs", "µs of processor time", "bytes allocated"}, r.lookupRound},
-		{mixed, []string{"median in µs", "p99 in µs"}, mixedRound},
+		{mixed, []string{"median in µs", "p99 in µs"}, r.mixedRound},
 		{"a create in bulk", []string{"µs", "µs of processor time", "bytes to tables"}, r.createRound},
 		{"a restart after kill -9", []string{"ms", "ms of processor time"}, r.restartRound},
 	} {
@@ -98,11 +93,13 @@ func (r *run) lookupRound(n *measure.Node) ([]float64, error) {
 
 // mixedRound is longer than the others, so that it has several collections of garbage, and a flush. It waits for the
 // compactions that follow, which would otherwise fall into the other node's round.
-func (r *run) mixedRound(n *measure.Node, writeRate int) ([]float64, error) {
-	mixed, err := n.LookupsBesideWrites(r.grownAt(n), writeRate, 3*r.roundTime())
+func (r *run) mixedRound(n *measure.Node) ([]float64, error) {
+	mixed, err := n.LookupsBesideWrites(r.grownAt(n), 3*r.roundTime())
 	if err != nil {
 		return nil, err
 	}
+	log.Printf("    the machine was %.0f%% idle", mixed.IdlePercent)
+
 	err = n.AwaitCompactions()
 	return []float64{mixed.Lookups.P50Micros, mixed.Lookups.P99Micros}, err
 }

@@ -2,6 +2,9 @@ package measure
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -9,49 +12,29 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// LookupsPerWrite is the mix of the load under which latency is measured.
-const LookupsPerWrite = 5
+// The load under which latency is measured, per second. It is fixed, so that sizes and releases can be compared.
+const (
+	MixedLookups = 1000
+	MixedWrites  = 200
+)
 
 // Mixed is the result of lookups beside single creates.
 type Mixed struct {
 	Lookups         BenchResult
 	WritesPerSecond float64
+
+	// IdlePercent is the unused share of the machine's CPU time. Near 0, the latency shows only the length of queues.
+	IdlePercent float64
 }
 
-// HalfLoad returns the writes a second of a mixed load that is half of what the node can serve. Near its limit, a node's
-// latency would show only the length of its queues. like gives the country and the provider of the new passports.
-func (n *Node) HalfLoad(like *population.Population, duration time.Duration) (int, error) {
-	if _, err := n.Lookups(duration / 2); err != nil { // fills the caches
-		return 0, err
-	}
-	lookups, err := n.Lookups(duration)
+// LookupsBesideWrites sends MixedWrites creates and MixedLookups random lookups a second. like gives the country and the
+// provider of the new passports.
+func (n *Node) LookupsBesideWrites(like *population.Population, duration time.Duration) (Mixed, error) {
+	people, err := population.New(like.Country, like.Provider, int(MixedWrites*duration.Seconds()))
 	if err != nil {
-		return 0, err
+		return Mixed{}, err
 	}
-
-	people, err := population.New(like.Country, like.Provider, int(1000*duration.Seconds()))
-	if err != nil {
-		return 0, err
-	}
-	const unlimited = 1e9
-	cost, err := n.CostOf(people.Size, func() error { return n.SubmitAtRate(people.Size, unlimited, people.Create) })
-	if err != nil {
-		return 0, err
-	}
-
-	return halfLoad(lookups.PerSecond, float64(cost.Writes)/cost.Elapsed.Seconds()), nil
-}
-
-// halfLoad takes the highest rates of lookups alone and of writes alone. At the rate that it returns, the shares of both add up
-// to a half.
-func halfLoad(maxLookups, maxWrites float64) int {
-	secondsPerWrite := 1/maxWrites + LookupsPerWrite/maxLookups
-	return max(1, int(0.5/secondsPerWrite))
-}
-
-// LookupsBesideWrites sends writeRate creates a second, and LookupsPerWrite random lookups for each.
-func (n *Node) LookupsBesideWrites(like *population.Population, writeRate int, duration time.Duration) (Mixed, error) {
-	people, err := population.New(like.Country, like.Provider, int(float64(writeRate)*duration.Seconds()))
+	before, err := readMachineTicks()
 	if err != nil {
 		return Mixed{}, err
 	}
@@ -60,15 +43,45 @@ func (n *Node) LookupsBesideWrites(like *population.Population, writeRate int, d
 	var writing time.Duration
 	writer.Go(func() error {
 		began := time.Now()
-		err := n.SubmitAtRate(people.Size, writeRate, people.Create)
+		err := n.SubmitAtRate(people.Size, MixedWrites, people.Create)
 		writing = time.Since(began)
 		return err
 	})
 
-	lookups, lookupErr := n.Bench("resolve", "--ids", n.Path("ids"), "--rate", LookupsPerWrite*writeRate, "--duration", duration)
+	lookups, lookupErr := n.Bench("resolve", "--ids", n.Path("ids"), "--rate", MixedLookups, "--duration", duration)
 	writeErr := writer.Wait()
-	if err := errors.Join(lookupErr, writeErr); err != nil {
+	after, ticksErr := readMachineTicks()
+	if err := errors.Join(lookupErr, writeErr, ticksErr); err != nil {
 		return Mixed{}, err
 	}
-	return Mixed{Lookups: lookups, WritesPerSecond: float64(people.Size) / writing.Seconds()}, nil
+	return Mixed{
+		Lookups:         lookups,
+		WritesPerSecond: float64(people.Size) / writing.Seconds(),
+		IdlePercent:     after.idlePercentSince(before),
+	}, nil
+}
+
+// machineTicks is the CPU time of all cores since the boot. idle includes the time spent waiting for the disk.
+type machineTicks struct{ idle, total int64 }
+
+func (t machineTicks) idlePercentSince(before machineTicks) float64 {
+	return 100 * float64(t.idle-before.idle) / float64(t.total-before.total)
+}
+
+func readMachineTicks() (machineTicks, error) {
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return machineTicks{}, err
+	}
+	return parseMachineTicks(string(stat))
+}
+
+// parseMachineTicks reads the first line of /proc/stat: see proc_stat(5). The time of guests is already part of user and nice.
+func parseMachineTicks(stat string) (machineTicks, error) {
+	var user, nice, system, idle, iowait, irq, softirq, steal int64
+	_, err := fmt.Sscan(strings.TrimPrefix(stat, "cpu "), &user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal)
+	if err != nil {
+		return machineTicks{}, fmt.Errorf("parse /proc/stat: %w", err)
+	}
+	return machineTicks{idle: idle + iowait, total: user + nice + system + idle + iowait + irq + softirq + steal}, nil
 }
