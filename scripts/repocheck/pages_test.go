@@ -77,9 +77,6 @@ func TestPagesNameNoCommits(t *testing.T) {
 	}
 
 	for _, page := range e2e.Pages(t) {
-		if page == "docs/reference/performance.md" {
-			continue
-		}
 		text := e2e.ReadFile(t, page)
 		for _, commit := range releases {
 			if strings.Contains(text, commit) {
