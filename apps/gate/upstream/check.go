@@ -180,7 +180,7 @@ func (f folder) checkCase(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	listed, err := f.listedName(ctx, f.dir, "Case")
+	listed, err := f.listedName(ctx, f.dir, "Case", f.list)
 	if err != nil || listed != "Case" {
 		return fmt.Sprintf(`it stores "Case" as %q, so a folder with such names cannot move here`, listed), err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -86,7 +87,7 @@ func (f folder) find(ctx context.Context, name string) (at lookup, _ error) {
 			return at, err
 		}
 
-		actual, err := f.listedName(ctx, dir, part)
+		actual, err := f.listedName(ctx, dir, part, f.list)
 		switch last := i == len(parts)-1; {
 		case err != nil:
 			return at, err
@@ -109,36 +110,10 @@ func (f folder) find(ctx context.Context, name string) (at lookup, _ error) {
 	return at, nil
 }
 
-// Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
-// request for the name is not enough, because some servers ignore case or add an extension.
-func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
-	if err := CheckPath(dir + name); err != nil {
-		return false, err
-	}
-	const create = false
-	f, err := v.open(ctx, dir, create)
-	if err != nil {
-		return false, err
-	}
-
-	for part := range strings.SplitAfterSeq(name, "/") {
-		if part == "" {
-			break
-		}
-		bare := strings.TrimSuffix(part, "/")
-		if kind, err := f.kindOf(ctx, dir+bare); err != nil || kind == kindAbsent || (kind == kindFolder) != isFolder(part) {
-			return false, err
-		}
-		if actual, err := f.listedName(ctx, dir, bare); err != nil || actual != bare {
-			return false, err
-		}
-		dir += part
-	}
-	return true, nil
-}
+type listFunc func(ctx context.Context, dir string) ([]Item, error)
 
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
-func (f folder) listedName(ctx context.Context, dir, name string) (string, error) {
+func (f folder) listedName(ctx context.Context, dir, name string, list listFunc) (string, error) {
 	// A listing can be long, so try a shortcut. A portable name or an address can differ from the stored one only in case.
 	// If the name with swapped case does not exist, the server is case-sensitive, and so the name is exact.
 	if isPortable(name) || addressNames.MatchString(name) {
@@ -151,16 +126,16 @@ func (f folder) listedName(ctx context.Context, dir, name string) (string, error
 		}
 	}
 
-	items, err := f.list(ctx, dir)
-	if errors.Is(err, errors.ErrUnsupported) {
+	items, err := list(ctx, dir)
+	isExact := func(item Item) bool { return strings.TrimSuffix(item.Name, "/") == name }
+	if errors.Is(err, errors.ErrUnsupported) || slices.ContainsFunc(items, isExact) {
 		return name, nil
 	}
+
 	similar := ""
 	folded := fold(name)
 	for _, item := range items {
-		if listed := strings.TrimSuffix(item.Name, "/"); listed == name {
-			return name, nil
-		} else if fold(listed) == folded {
+		if listed := strings.TrimSuffix(item.Name, "/"); fold(listed) == folded {
 			similar = listed
 		}
 	}

@@ -58,13 +58,14 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	}
 
 	requests := make([]checkedRequest, len(b.Requests))
+	finder := ps.Moves.Folders.Vault.NewFinder()
 	checks, checkCtx := errgroup.WithContext(ctx)
 	checks.SetLimit(8)
 	for i, r := range b.Requests {
 		checked := &requests[i]
 		checked.Request, checked.invalid = ps.normalise(r)
 		if checked.invalid == nil && !b.Recover {
-			checks.Go(func() error { return ps.findMissing(checkCtx, checked) })
+			checks.Go(func() error { return findMissing(checkCtx, finder, checked) })
 		}
 	}
 	if err := checks.Wait(); err != nil {
@@ -185,9 +186,9 @@ func (ps *Set) normaliseFolder(typed accounts.Folder) (accounts.Folder, error) {
 
 // findMissing asks the upstream for the folders of a request. Their names must match exactly, because a server that ignores
 // case would otherwise give one folder to two customers.
-func (ps *Set) findMissing(ctx context.Context, r *checkedRequest) error {
+func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest) error {
 	for _, folder := range r.Folders {
-		found, err := ps.Moves.Folders.Vault.Has(ctx, "", folder.Path+"/")
+		found, err := finder.Has(ctx, folder.Path+"/")
 		if err != nil && !errors.Is(err, upstream.ErrPath) {
 			return grant.Errorf(vault.UpstreamFailed, "the gate cannot check that the upstream has the folder %s: %v", folder.Path, err)
 		}

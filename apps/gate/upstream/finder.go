@@ -1,0 +1,83 @@
+package upstream
+
+import (
+	"context"
+	"strings"
+	"sync"
+)
+
+// This file checks that a file or a folder exists under exactly the given name.
+
+// Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
+// request for the name is not enough, because some servers ignore case or add an extension.
+func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
+	return v.NewFinder().has(ctx, dir, name)
+}
+
+// Finder looks up many names, and checks or lists a parent that they share only once. It remembers errors too, and misses
+// later changes, so use it for one batch with one context. It is safe for concurrent use.
+type Finder struct {
+	vault    *Vault
+	opened   memo[folder]
+	exists   memo[bool]
+	listings memo[[]Item]
+}
+
+// NewFinder returns a Finder that has made no request yet.
+func (v *Vault) NewFinder() *Finder { return &Finder{vault: v} }
+
+// Has is like Vault.Has for a path from the root.
+func (x *Finder) Has(ctx context.Context, path string) (bool, error) {
+	found, err := x.has(ctx, "", path)
+	if found || err != nil {
+		return found, err
+	}
+	return false, x.vault.Ping(ctx) // the server may have lost its root since the first name
+}
+
+func (x *Finder) has(ctx context.Context, dir, name string) (bool, error) {
+	if err := CheckPath(dir + name); err != nil {
+		return false, err
+	}
+	const create = false
+	f, err := x.opened.get(dir, func() (folder, error) { return x.vault.open(ctx, dir, create) })
+	if err != nil {
+		return false, err
+	}
+
+	for part := range strings.SplitAfterSeq(name, "/") {
+		if part == "" {
+			break
+		}
+		found, err := x.exists.get(dir+part, func() (bool, error) { return x.hasChild(ctx, f, dir, part) })
+		if err != nil || !found {
+			return false, err
+		}
+		dir += part
+	}
+	return true, nil
+}
+
+// hasChild looks up one segment of a path.
+func (x *Finder) hasChild(ctx context.Context, f folder, dir, name string) (bool, error) {
+	bare := strings.TrimSuffix(name, "/")
+	kind, err := f.kindOf(ctx, dir+bare)
+	if err != nil || kind == kindAbsent || (kind == kindFolder) != isFolder(name) {
+		return false, err
+	}
+
+	actual, err := f.listedName(ctx, dir, bare, x.list)
+	return actual == bare, err
+}
+
+func (x *Finder) list(ctx context.Context, dir string) ([]Item, error) {
+	return x.listings.get(dir, func() ([]Item, error) { return x.vault.list(ctx, dir) })
+}
+
+// memo computes the result for each key once. Concurrent callers wait for the first.
+type memo[T any] struct{ results sync.Map }
+
+func (m *memo[T]) get(key string, compute func() (T, error)) (T, error) {
+	result, _ := m.results.LoadOrStore(key, sync.OnceValues(compute))
+	return result.(func() (T, error))()
+}
