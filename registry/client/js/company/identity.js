@@ -14,6 +14,8 @@ import { check, convertRefusal, DcannError } from './errors.js'
 
 export class Identity {
   #jwk
+  /** @type {Promise<unknown> | undefined} */
+  #imported
   #resolver
 
   /**
@@ -34,7 +36,8 @@ export class Identity {
    * @returns {Promise<import('../form.js').Signer>}
    */
   async signer(signal) {
-    const key = /** @type {any} */ (await importKey(this.#jwk))
+    this.#imported ??= importKey(this.#jwk)
+    const key = /** @type {any} */ (await this.#imported)
     return this.#resolver.withParty(signal, this.id, ({ record }) => {
       check(record, 'grantee-inactive', `${this.id} does not exist, or was deactivated`)
       const listed = record.keys?.find((candidate) => candidate.key === key.multikey)

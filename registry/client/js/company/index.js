@@ -174,7 +174,7 @@ export class Company {
     const stored = await readStored(grantText)
     const { id } = this.#identity
     check(stored.content.grantee.id === id, 'invalid', `the stored grant is for another company than ${id}`)
-    return statusOf(signal, this.#resolver, this.#vaults, stored)
+    return this.#resolver.remembering(() => statusOf(signal, this.#resolver, this.#vaults, stored))
   }
 
   /**

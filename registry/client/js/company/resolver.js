@@ -1,4 +1,5 @@
 // Gets records from the company's own dcann resolver, which has verified their proofs.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { isID, isLabel, plain, quote } from '../form.js'
 import { check, DcannError, hasReason } from './errors.js'
 import { readObject, requestIdOf, Transport } from './http.js'
@@ -25,6 +26,8 @@ const reasons = {
 export class Resolver {
   #url
   #transport
+  /** @type {AsyncLocalStorage<Map<string, ShownRecord>>} the records that the current call of `remembering` has got */
+  #remembered = new AsyncLocalStorage()
 
   /**
    * @param {string} url
@@ -35,6 +38,15 @@ export class Resolver {
     check(isURL, 'invalid', 'resolver: expected the URL of your dcann resolver, such as http://127.0.0.1:7506')
     this.#url = url.replace(/\/+$/, '')
     this.#transport = new Transport({ ...limits, reason: 'resolver-unreachable' })
+  }
+
+  /**
+   * Runs a call within which `party` requests each record once, unless it must be fresh. Other calls are not affected.
+   * @template T
+   * @param {() => T} call
+   */
+  remembering(call) {
+    return this.#remembered.run(new Map(), call)
   }
 
   /**
@@ -62,7 +74,9 @@ export class Resolver {
     if (status === 200 && body.id === id) {
       check(body.proof, 'invalid', 'resolver: this is a registry node, which verifies nothing: run dcann resolver')
       if (headers.has('dcann-stale')) body.proof.stale = true
-      return /** @type {ShownRecord} */ (body)
+      const record = /** @type {ShownRecord} */ (body)
+      this.#remembered.getStore()?.set(id, record)
+      return record
     }
 
     // A proxy's 404 does not prove that a record is absent.
@@ -85,6 +99,9 @@ export class Resolver {
    * @returns {Promise<Party>}
    */
   async party(signal, id, fresh) {
+    const known = this.#remembered.getStore()?.get(id)
+    if (known && !fresh) return known
+
     try {
       return await this.resolve(signal, id, fresh)
     } catch (error) {

@@ -311,3 +311,23 @@ test('status fails for a text that is no grant, and for a proof without a time',
   world.vector.records[shared.company].proof = {}
   await fails(world.company.status(shared.grants.old), 'resolver-unreachable')
 })
+
+test('each call of status requests each record once', async (t) => {
+  const world = await play(t)
+  const [company, passport] = [shared.company, split(shared.grants.minimal).payload.iss]
+
+  // status resolves the passport beside the token request, so a token that overtakes it costs a second lookup.
+  let passportSent = Promise.withResolvers()
+  world.routes[`/v1/records/${passport}`] = (res, playVector) => {
+    playVector()
+    setTimeout(passportSent.resolve, 100)
+  }
+  world.routes['/one/dcann/token'] = (res, playVector) => passportSent.promise.then(playVector)
+
+  for (const calls of [1, 2]) {
+    passportSent = Promise.withResolvers()
+    assert.equal((await world.company.status(shared.grants.minimal)).state, 'active')
+    assert.equal(count(world, `/v1/records/${company}`), calls)
+    assert.equal(count(world, `/v1/records/${passport}`), calls)
+  }
+})

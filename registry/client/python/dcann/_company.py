@@ -16,7 +16,7 @@ from ._http import Transport
 from ._jws import JWS, to_base64
 from ._proxy import Proxy, connect_to_gate
 from ._requests import Identity, SignedRequest, Terms
-from ._resolver import Resolver
+from ._resolver import Resolver, remembering
 from ._session import OnReplaced, Session
 from ._shapes import CLASS_PREFIX
 from ._status import Status, status_of
@@ -191,7 +191,8 @@ class Company:
         stored = read_stored(grant_text)
         own = self._identity.id
         check(stored.claims["grantee"]["id"] == own, "invalid", f"the stored grant is for another company than {own}")
-        return status_of(Deadline(deadline), self._resolver, self._vaults, stored)
+        with remembering():
+            return status_of(Deadline(deadline), self._resolver, self._vaults, stored)
 
     def changes(
         self, provider: str, cursor: str | None = None, *,

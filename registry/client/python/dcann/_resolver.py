@@ -1,7 +1,9 @@
 """Gets records from the company's own dcann resolver, which has verified their proofs."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 from ._checks import check_fresh
 from ._connect import connect_to
@@ -14,6 +16,18 @@ REASONS = {
     400: "invalid", 403: "country-suspended", 404: "not-found", 409: "passport-moving", 410: "not-found",
     421: "country-suspended", 429: "rate", 502: "unverifiable", 503: "country-unreachable",
 }
+
+remembered: ContextVar[dict[str, JSON]] = ContextVar("remembered")
+
+
+@contextmanager
+def remembering() -> Iterator[None]:
+    """Within this block, party requests each record once, unless it must be fresh. Other threads are not affected."""
+    token = remembered.set({})
+    try:
+        yield
+    finally:
+        remembered.reset(token)
 
 
 class Resolver:
@@ -40,6 +54,7 @@ class Resolver:
             check("proof" in body, "invalid", "resolver: this is a registry node, which verifies nothing: run dcann resolver")
             if "Dcann-Stale" in reply.headers:
                 body["proof"]["stale"] = True
+            remembered.get({})[id] = body
             return body
 
         reason = "resolver-unreachable"
@@ -58,6 +73,10 @@ class Resolver:
 
     def party(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
         """Return a record, which has only its id if it does not exist."""
+        known = remembered.get({}).get(id)
+        if known and not fresh:
+            return known
+
         try:
             return self.resolve(deadline, id, fresh)
         except DcannError as error:

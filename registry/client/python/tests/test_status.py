@@ -44,3 +44,9 @@ class Status(ServerTest):
         self.routes[COMPANY] = (200, SHARED["records"][SHARED["company"]] | {"proof": {}})
         with self.fails("resolver-unreachable"):
             self.company().status(STORED)
+
+    def test_each_call_requests_each_record_once(self):
+        company = self.company()
+        for calls in (1, 2):
+            self.assertEqual(company.status(SHARED["grants"]["minimal"]).state, "active")
+            self.assertEqual((self.requests.count(COMPANY), self.requests.count(PASSPORT)), (calls, calls))
