@@ -71,3 +71,36 @@ func TestInvitationBatchChecksEachParentOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestInvitationRerunChecksOnlyNewAccounts(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newCostScene(t, "%d")
+		first := s.run()
+		s.run()
+		s.equal("requests of a rerun", s.requests.Load(), int64(0))
+
+		s.noError(s.vault.Gate.Customers().Cancel(s.Context(), first[0].ID))
+		s.equal("the cancelled account gets a code", s.run()[0].Code != "", true)
+		s.equal("requests for the root and its folder", s.requests.Load(), int64(2))
+	})
+}
+
+func TestInvitationThatEndsDuringRerunIsNotReplacedUnchecked(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		var duringCheck atomic.Pointer[func()]
+		server := webDAV(foldersWithFile(t, "1", "2"))
+		s := newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if act := duringCheck.Swap(nil); act != nil {
+				(*act)()
+			}
+			server.ServeHTTP(w, r)
+		}))
+		earlier := s.inviteTo("1", "1")
+		duringCheck.Store(new(func() { s.noError(s.vault.Gate.Customers().Cancel(s.Context(), earlier.ID)) }))
+
+		results := s.inviteList(requestFor("1", "missing"), requestFor("2", "2"))
+		s.equal("code for the unchecked folder", results[0].Code, "")
+		s.contains(fmt.Sprint(results[0].Refusal), "has just ended")
+		s.noError(results[1].Refusal)
+	})
+}

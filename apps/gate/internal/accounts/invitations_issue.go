@@ -93,17 +93,13 @@ func (is *Invitations) Repeated(t *rows.Txn, code string, r Request) (_ Invitati
 // OfAccount returns the open or redeemed invitation that an earlier run of a list has issued for the account of r, which is
 // its label. It notes that this run has had the account.
 func (is *Invitations) OfAccount(t *rows.Txn, r Request, run string) (_ Invitation, found bool, _ error) {
-	var last listedAccount
-	key := accountKey(r.Profile.Label)
-	if !t.Get(key, &last) {
+	last, row, found := is.latestOf(t, r.Profile.Label)
+	if !found {
 		return Invitation{}, false, nil
 	}
-	row, exists := readInvitation(t, last.Hash)
 	earlier := row.toAPI(last.Hash, is.Now())
 
 	switch {
-	case !exists || earlier.Status == statusExpired:
-		return Invitation{}, false, nil
 	case last.Run == run:
 		return earlier, true, grant.Errorf(vault.Conflict, "the account is repeated from an earlier row: remove this row, "+
 			"or cancel the invitation %s and put the account's rows next to each other", earlier.ID)
@@ -115,8 +111,23 @@ func (is *Invitations) OfAccount(t *rows.Txn, r Request, run string) (_ Invitati
 			`to replace it, run "dcann gate invitation cancel" first`, earlier.ID)
 	}
 
-	t.Put(key, listedAccount{last.Hash, run})
+	t.Put(accountKey(r.Profile.Label), listedAccount{last.Hash, run})
 	return earlier, true, nil
+}
+
+// HasAccount reports whether OfAccount would find an invitation. It only reads.
+func (is *Invitations) HasAccount(t *rows.Txn, label string) bool {
+	_, _, found := is.latestOf(t, label)
+	return found
+}
+
+// latestOf returns an account's latest invitation, if that is open or redeemed.
+func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, row InvitationRow, found bool) {
+	if !t.Get(accountKey(label), &last) {
+		return last, row, false
+	}
+	row, found = readInvitation(t, last.Hash)
+	return last, row, found && row.toAPI(last.Hash, is.Now()).Status != statusExpired
 }
 
 // CheckUninvited fails if an open invitation has this folder, one of its parents, or a folder inside it.

@@ -58,18 +58,13 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	}
 
 	requests := make([]checkedRequest, len(b.Requests))
-	finder := ps.Moves.Folders.Vault.NewFinder()
-	checks, checkCtx := errgroup.WithContext(ctx)
-	checks.SetLimit(8)
 	for i, r := range b.Requests {
-		checked := &requests[i]
-		checked.Request, checked.invalid = ps.normalise(r)
-		if checked.invalid == nil && !b.Recover {
-			checks.Go(func() error { return findMissing(checkCtx, finder, checked) })
-		}
+		requests[i].Request, requests[i].invalid = ps.normalise(r)
 	}
-	if err := checks.Wait(); err != nil {
-		return nil, err
+	if !b.Recover {
+		if err := ps.checkFolders(ctx, b, requests); err != nil {
+			return nil, err
+		}
 	}
 
 	results := make([]Invited, len(requests))
@@ -87,6 +82,33 @@ type checkedRequest struct {
 	accounts.Request
 	invalid error
 	missing string // one of its folders that the upstream lacks
+
+	wasInvited bool // by an earlier run of a list, so its folders are not checked
+}
+
+// checkFolders notes which folders the upstream lacks. It skips the accounts that will get no new invitation.
+func (ps *Set) checkFolders(ctx context.Context, b Batch, requests []checkedRequest) error {
+	if b.Run != "" {
+		err := ps.Store.View(ctx, func(t *rows.Txn) error {
+			for i, r := range requests {
+				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.HasAccount(t, r.Profile.Label)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	finder := ps.Moves.Folders.Vault.NewFinder()
+	checks, ctx := errgroup.WithContext(ctx)
+	checks.SetLimit(8)
+	for i, r := range requests {
+		if r.invalid == nil && !r.wasInvited {
+			checks.Go(func() error { return findMissing(ctx, finder, &requests[i]) })
+		}
+	}
+	return checks.Wait()
 }
 
 func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
@@ -109,6 +131,9 @@ func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
 		}
 	}
 
+	if r.wasInvited {
+		return Invited{Refusal: grant.Errorf(vault.Conflict, "the account's earlier invitation has just ended: run the command again")}
+	}
 	if r.missing != "" {
 		return Invited{Refusal: grant.Errorf(vault.NotFound, "the upstream has no folder %s: check its spelling", r.missing)}
 	}
