@@ -58,8 +58,9 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	}
 
 	requests := make([]checkedRequest, len(b.Requests))
+	classes := classNames{}
 	for i, r := range b.Requests {
-		requests[i].Request, requests[i].invalid = ps.normalise(r)
+		requests[i].Request, requests[i].invalid = ps.normalise(r, classes)
 	}
 	if !b.Recover {
 		if err := ps.checkFolders(ctx, b, requests); err != nil {
@@ -149,7 +150,7 @@ func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
 var secretForm = regexp.MustCompile(`^[a-z0-9]{26,64}$`)
 
 // normalise validates a request, and returns it with its defaults, and with its folders as they are stored.
-func (ps *Set) normalise(r accounts.Request) (accounts.Request, error) {
+func (ps *Set) normalise(r accounts.Request, classes classNames) (accounts.Request, error) {
 	r.Secret = cmp.Or(r.Secret, rows.RandomName())
 	switch {
 	case !secretForm.MatchString(r.Secret):
@@ -164,7 +165,7 @@ func (ps *Set) normalise(r accounts.Request) (accounts.Request, error) {
 	typed := r.Folders
 	r.Folders = nil
 	for _, folder := range typed {
-		folder, err := ps.normaliseFolder(folder)
+		folder, err := ps.normaliseFolder(folder, classes)
 		if err != nil {
 			return r, err
 		}
@@ -178,7 +179,21 @@ func (ps *Set) normalise(r accounts.Request) (accounts.Request, error) {
 	return r, r.Profile.Check()
 }
 
-func (ps *Set) normaliseFolder(typed accounts.Folder) (accounts.Folder, error) {
+// classNames remembers the names of typed classes. A list repeats a few classes, and each lookup searches the whole vocabulary.
+type classNames map[string]string
+
+func (c classNames) find(typed string) (string, error) {
+	if name, known := c[typed]; known {
+		return name, nil
+	}
+	name, err := input.Classes.Term(typed)
+	if err == nil {
+		c[typed] = name
+	}
+	return name, err
+}
+
+func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accounts.Folder, error) {
 	f := accounts.Folder{Path: strings.Trim(typed.Path, "/"), Strand: cmp.Or(typed.Strand, "files")}
 	if err := cmp.Or(checkFolder(f.Path), CheckID(f.Strand)); err != nil {
 		return f, err
@@ -188,7 +203,7 @@ func (ps *Set) normaliseFolder(typed accounts.Folder) (accounts.Folder, error) {
 	}
 
 	for _, word := range typed.Class {
-		class, err := input.Classes.Term(word)
+		class, err := classes.find(word)
 		if err != nil {
 			return f, grant.Errorf(vault.Invalid, "class %.80q: %v", word, err)
 		}
