@@ -2,12 +2,15 @@ package clitest
 
 import (
 	"encoding/pem"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
@@ -97,5 +100,40 @@ func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 
 		v.intercept(nil) // back to normal service
 		p.mustRun(append(add, "--allow-private")...)
+	})
+}
+
+// The first attempt at each file and at the token gets a 429. The wallet must wait as long as Retry-After says.
+func TestWalletHonoursRetryAfter(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+
+		var refused sync.Map
+		limit := func(seconds int) interceptor { // as a proxy does it, without the gate's JSON
+			return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+				limited := strings.HasSuffix(r.URL.Path, ".txt") || strings.HasSuffix(r.URL.Path, vault.PathToken)
+				at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now())
+				if limited && !again {
+					w.Header().Set("Retry-After", fmt.Sprint(seconds))
+					w.WriteHeader(http.StatusTooManyRequests)
+					return
+				}
+				if limited && time.Since(at.(time.Time)) < time.Duration(seconds)*time.Second {
+					t.Errorf("%s %s came again too early: expected a wait of %d s", r.Method, r.URL.Path, seconds)
+				}
+				backend.ServeHTTP(w, r)
+			}
+		}
+
+		v.intercept(limit(2))
+		p.mustRun("vault", "put", "purchases", p.writeFile("a.txt", "a"), p.writeFile("b.txt", "b"))
+		p.expectStdout("b", "vault", "get", "purchases/b.txt")
+
+		// The wallet does not wait for a day.
+		refused.Clear()
+		v.intercept(limit(86400))
+		p.expectExit(program.ExitUnavailable, "rate", "vault", "ls", "purchases")
 	})
 }
