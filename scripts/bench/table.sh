@@ -115,7 +115,7 @@ measure_failover() {
     say "  kill $i: ${ours[-1]} ms, etcd ${etcds[-1]} ms"
   done
 
-  row "the longest pause of writes when the leader is killed, $kills times" '≤ 2000 ms' \
+  row "the longest pause of writes when the leader is killed, $kills times" '≤ 1000 ms' \
     "$(middle "${ours[@]}") ms, at most $(whole "$(printf '%s\n' "${ours[@]}" | most)") ms" \
     "etcd $(middle "${etcds[@]}") ms, at most $(whole "$(printf '%s\n' "${etcds[@]}" | most)") ms; $failed bounded reads failed"
   for name in n1 n2 n3; do end "$name" KILL; done

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/node/boltlog"
@@ -13,7 +14,6 @@ import (
 	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/node/state"
-	"github.com/hashicorp/raft"
 )
 
 // SnapshotLogFactor multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
