@@ -23,9 +23,9 @@ func (l *lookup) askWitnessesEarly() {
 		if log.Country != l.country {
 			continue
 		}
-		l.earlyWitnesses[log.Origin] = l.share("witnesses "+log.Origin, func(ctx context.Context, l *lookup) (err error) {
-			l.found.witnesses, err = l.pollWitnesses(ctx, log.Origin, l.unaskedWitnesses(log.Origin))
-			return err
+		l.earlyWitnesses[log.Origin] = l.share("witnesses "+log.Origin, func(ctx context.Context, l *lookup) error {
+			l.found.witnesses = l.pollWitnesses(ctx, log.Origin, l.unaskedWitnesses(log.Origin))
+			return nil
 		})
 	}
 }

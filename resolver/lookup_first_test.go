@@ -99,6 +99,22 @@ func TestFirstContactWaitsOnceForSilentWitness(t *testing.T) {
 	})
 }
 
+func TestFirstContactAsksAgainAfterEarlyFailure(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.witnessed(changing(refusing(registry.Unavailable), witnessOf(d.publish())))
+		d.wantCost("first contact", d.measure(func() { d.wantEndpoint(endpoint) }), 2, 4)
+	})
+}
+
+// The first witness is behind, so both are asked again.
+func TestFirstContactKeepsResponseThatReachedNode(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		down := refusing(registry.Unavailable)
+		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
+		d.wantEndpoint(endpoint)
+	})
+}
+
 // Each case sets up the node, and returns the witnesses.
 func TestFirstContactRefusesForkedAndStaleViews(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -125,6 +141,14 @@ func TestFirstContactRefusesForkedAndStaleViews(t *testing.T) {
 		"a fork, and the witness has no checkpoint at first": {func(d *distant) []http.Handler {
 			_, public := d.showFork(0)
 			return []http.Handler{changing(refusing(registry.NotFound), witnessOf(public))}
+		}, Unverifiable, "has forked"},
+		"a fork, and the witness that has the other branch fails at first": {func(d *distant) []http.Handler {
+			common, public := d.showFork(0)
+			return []http.Handler{witnessOf(common), changing(refusing(registry.Unavailable), witnessOf(public))}
+		}, Unverifiable, "has forked"},
+		"a fork, and that witness fails after it has shown a shorter branch": {func(d *distant) []http.Handler {
+			common, public := d.showFork(-1)
+			return []http.Handler{witnessOf(common), changing(witnessOf(public), refusing(registry.Unavailable))}
 		}, Unverifiable, "has forked"},
 		"a fork, and the witness fails after its first response": {func(d *distant) []http.Handler {
 			common, _ := d.showFork(0)
