@@ -56,7 +56,7 @@ func TestGuidesInZsh(t *testing.T) {
 }
 
 // firstPages are also typed with -short.
-var firstPages = []string{"README", "tutorial", "running", "endpoints", "providers", "resolving", "companies", "holders"}
+var firstPages = []string{"README", "tutorial", "running", "endpoints", "resolving", "companies", "holders"}
 
 // typedElsewhere are the pages that have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
