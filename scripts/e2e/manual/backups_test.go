@@ -145,7 +145,7 @@ dcann restore --config n3/etc/dcann/node.yaml --identity D/backup-key.txt --rehe
 func (h *hosts) checkJournalCopies(t *testing.T) {
 	const rehearse = `dcann gate restore --identity D/backup-key.txt --rehearse "$(mktemp -u gate-XXXXXX)" copies/srv`
 
-	h.run(t, newPassport+`echo $passport > customer
+	h.run(t, "export DCANN_PROOF_WAIT=2m # the gate needs the passport's proof\n"+newPassport+`echo $passport > customer
 dcann gate place add --config n1/etc/dcann/gate.yaml $passport notes accounts/1
 `+backUpGate+"\n"+fetchCopies)
 	h.expect(t, rehearse, "other acts: 0")

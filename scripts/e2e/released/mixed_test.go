@@ -87,7 +87,7 @@ func TestMixedClusterReportsUnknownOutcome(t *testing.T) {
 
 		c.Must(c.submit(follower, op.Bytes()))
 		w.awaitMoreWrites()
-		c.Run("resolve --registry %s %s %s", follower, op.ID, strings.Join(w.stop(), " "))
+		c.expectResolves(follower, append(w.stop(), string(op.ID)))
 	}
 	c.AwaitHealthy(c.urls)
 	c.ExpectOutput("equal: hashes of 4 nodes", "cluster check --admin unix:xa/n1/data/admin.sock")

@@ -179,7 +179,6 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	ids := w.stop()
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 	for _, url := range urls {
-		s.AwaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
-		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+		s.expectResolves(url, ids)
 	}
 }

@@ -90,7 +90,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	ids := w.stop()
 	for _, url := range urls {
 		s.ExpectPreserved(url, answers, s.answers(url, r))
-		s.Run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+		s.expectResolves(url, ids)
 	}
 	s.expectRegistryWorks(r)
 }
@@ -134,7 +134,14 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 		}
 		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
 	}
-	s.Run("resolve --registry %s %s", urls[2], strings.Join(w.stop(), " "))
+	s.expectResolves(urls[2], w.stop())
+}
+
+// expectResolves expects a node to have all these records. It first waits for the last one, since a follower may lag.
+func (s *site) expectResolves(url string, ids []string) {
+	s.T.Helper()
+	s.AwaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
+	s.Run("resolve --registry %s %s", url, strings.Join(ids, " "))
 }
 
 // raiseClusterVersion raises the cluster version to the newest. It repeats the command until the leader has heard from each
