@@ -169,7 +169,9 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	p.Vaults.WarnOfLosses(ctx, s)
+	if err := p.Vaults.WarnOfLosses(ctx, s); err != nil {
+		return err
+	}
 	items, err := s.List(ctx, path, folder)
 	if err != nil {
 		return err

@@ -84,7 +84,9 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return err
 	}
 	if folder {
-		p.Vaults.WarnOfLosses(ctx, s)
+		if err := p.Vaults.WarnOfLosses(ctx, s); err != nil {
+			return err
+		}
 		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place, replace: opts.replace}
 		return d.getFolder(ctx, strand, name, opts.out)
 	}
