@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -157,7 +157,7 @@ func (f *Follower) RefreshQuickly(ctx context.Context) error {
 }
 
 // pollSources refreshes from the configured sources in order, and returns one result for each. If a source takes longer
-// than silence.HedgeDelay (2 s), the next one is started concurrently. If stopAtFresh is set, the first fresh zone cancels
+// than stall.HedgeDelay (2 s), the next one is started concurrently. If stopAtFresh is set, the first fresh zone cancels
 // the sources that are still running.
 func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -174,7 +174,7 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 		}()
 		select {
 		case <-done:
-		case <-time.After(silence.HedgeDelay):
+		case <-time.After(stall.HedgeDelay):
 		}
 	}
 

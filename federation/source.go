@@ -16,8 +16,8 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/hostfs"
-	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -101,9 +101,9 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	}
 
 	path := filepath.Join(string(d), ".lock")
-	lock, err := lockedfile.OpenFile(path, owner.LockFlags, 0o666)
+	lock, err := lockedfile.OpenFile(path, fileowner.LockFlags, 0o666)
 	if err == nil {
-		owner.Give(path) // if root has created the file, hand it to the directory's owner
+		fileowner.Give(path) // if root has created the file, hand it to the directory's owner
 		return func() { _ = lock.Close() }, nil
 	}
 
@@ -114,7 +114,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 			return func() { _ = readOnly.Close() }, nil
 		}
 	}
-	return nil, owner.Explain(path, err)
+	return nil, fileowner.Explain(path, err)
 }
 
 // File is a file of a zone.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -80,10 +80,10 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 
 	server := &http.Server{
-		Handler: service.NoStoreByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
+		Handler: httpservice.NoStoreByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
-	service.LogCalls(server, n.log)
+	httpservice.LogCalls(server, n.log)
 	return server
 }
 
@@ -103,7 +103,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		if err != nil {
 			return nil, err
 		}
-		service.NoteCall(r, "policy_version", p.Policy.Version)
+		httpservice.NoteCall(r, "policy_version", p.Policy.Version)
 
 		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
 			return nil, err
@@ -128,7 +128,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 			return nil, invalid("the cluster version is invalid: %v: expected a number", err)
 		}
 
-		service.NoteCall(r, "state_level", clusterVersion)
+		httpservice.NoteCall(r, "state_level", clusterVersion)
 		_, err = s.cluster.SubmitClusterVersion(r.Context(), uint32(clusterVersion))
 		return nil, err
 	}))
@@ -143,7 +143,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathFound, adminrpc.Handle(func(r *http.Request) (any, error) {
 		err := n.found(r.Context())
 		if errors.Is(err, registry.Unavailable) {
-			service.NoteWaiting(r)
+			httpservice.NoteWaiting(r)
 		}
 		return nil, err
 	}))
@@ -214,7 +214,7 @@ func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error
 		}
 
 		arguments, _ := wire.Encode(q) // it was decoded from JSON
-		service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 		return do(r.Context(), s, q)
 	})
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/adminrpc"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/limit"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -40,11 +40,11 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		// NoteStranger records in the call's log line that the caller is not the operator.
 		switch {
 		case limit.FromPage(r), overTCP && !limit.NamesLoopback(r.Host):
-			service.NoteStranger(r)
+			httpservice.NoteStranger(r)
 			adminrpc.Refuse(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
-			service.NoteStranger(r)
+			httpservice.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			adminrpc.Refuse(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
 				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+

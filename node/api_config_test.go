@@ -6,14 +6,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 )
 
 // setValues gives each setting of c a value other than zero.
 func setValues(c *Config) {
-	for i, f := range setting.Fields(c) {
+	for i, f := range settingtag.Fields(c) {
 		switch {
 		case f.IsNumber():
 			f.Value.Set(reflect.ValueOf(i + 1).Convert(f.Value.Type()))

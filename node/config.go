@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/lookup"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -222,11 +222,11 @@ const (
 )
 
 // AdminOff is the Config.Admin of a node without admin listener.
-const AdminOff = service.AdminOff
+const AdminOff = httpservice.AdminOff
 
 // withDefaults returns c with defaults for all missing values.
 func (c Config) withDefaults() Config {
-	c = setting.WithDefaults(c)
+	c = settingtag.WithDefaults(c)
 	c.Admin = cmp.Or(c.Admin, "unix:"+filepath.Join(c.Data, "admin.sock"))
 	c.NodeAddress = c.OwnAddress()
 	return c
@@ -276,7 +276,7 @@ func (c Config) Validate() error {
 		return err
 	}
 
-	if err := setting.Validate(c); err != nil {
+	if err := settingtag.Validate(c); err != nil {
 		return invalid("%v", err)
 	}
 	if err := c.validateScrub(); err != nil {
@@ -304,8 +304,8 @@ func (c Config) Validate() error {
 }
 
 // listener returns the settings of the public listener.
-func (c Config) listener() service.Config {
-	return service.Config{
+func (c Config) listener() httpservice.Config {
+	return httpservice.Config{
 		Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Public: true, Grace: c.ShutdownGrace,
 		TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback, OnLock: c.OnLock,
 	}
@@ -313,10 +313,10 @@ func (c Config) listener() service.Config {
 
 // validateAddresses checks that the node can listen at all its addresses.
 func (c Config) validateAddresses() error {
-	return service.CheckAddresses(
-		service.Address{Setting: "http", Value: c.HTTP},
-		service.Address{Setting: "node-listen", Value: c.NodeListen},
-		service.Address{Setting: "admin", Value: c.Admin})
+	return httpservice.CheckAddresses(
+		httpservice.Address{Setting: "http", Value: c.HTTP},
+		httpservice.Address{Setting: "node-listen", Value: c.NodeListen},
+		httpservice.Address{Setting: "admin", Value: c.Admin})
 }
 
 // clustered reports whether the registry may have other nodes.
@@ -407,9 +407,9 @@ func (c Config) validateAdmin() error {
 	}
 
 	if path, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
-		if path == "" || len(path) > service.MaxSocketPath {
+		if path == "" || len(path) > httpservice.MaxSocketPath {
 			return invalid("the setting 'admin' is %q, but a socket's path must have 1 to %d bytes: choose another path, "+
-				"or set it to %q", c.Admin, service.MaxSocketPath, AdminOff)
+				"or set it to %q", c.Admin, httpservice.MaxSocketPath, AdminOff)
 		}
 		return nil
 	}

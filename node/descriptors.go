@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/state"
 )
@@ -12,7 +12,7 @@ import (
 type descriptors int
 
 // public returns the budget for connections to the public listener: at most half of the descriptors.
-func (d descriptors) public() int { return service.Places(int(d)) }
+func (d descriptors) public() int { return httpservice.Places(int(d)) }
 
 // state returns the budget for the files of the state database.
 func (d descriptors) state() int { return min(state.DefaultOpenFiles, int(d/4)) }

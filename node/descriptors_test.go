@@ -3,14 +3,14 @@ package node
 import (
 	"testing"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 )
 
 // TestFileDescriptorBudgetsLeaveReserve checks that clients and unauthenticated peers cannot take all file
 // descriptors, whatever the limit of the process is.
 func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 	t.Parallel()
-	for _, d := range []descriptors{service.MinDescriptors, 1024, 4096, 65536, 1 << 30} {
+	for _, d := range []descriptors{httpservice.MinDescriptors, 1024, 4096, 65536, 1 << 30} {
 		if left := int(d) - d.public() - d.state() - d.handshakes(); left < int(d)/8 {
 			t.Errorf("limit %d: %d descriptors are left over, want at least an eighth", d, left)
 		}
@@ -21,7 +21,7 @@ func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 			t.Errorf("limit %d: handshakes get %d descriptors, want at least 64", d, got)
 		}
 	}
-	if d, err := service.CountDescriptors(); err != nil || d < service.MinDescriptors-1 {
-		t.Errorf("CountDescriptors = %d, %v, want at least %d", d, err, service.MinDescriptors-1)
+	if d, err := httpservice.CountDescriptors(); err != nil || d < httpservice.MinDescriptors-1 {
+		t.Errorf("CountDescriptors = %d, %v, want at least %d", d, err, httpservice.MinDescriptors-1)
 	}
 }

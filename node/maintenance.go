@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/internal/event"
 )
 
@@ -18,11 +18,11 @@ const memoryEvery = time.Hour
 // maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads its certificate.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.Tick(diskEvery)
-	certificates := time.Tick(service.CertificateEvery)
+	certificates := time.Tick(httpservice.CertificateEvery)
 	memory := time.Tick(memoryEvery)
 
 	watch := diskLog{min: n.config.MinFree}
-	var reloads service.ReloadLog // remembers what it has logged
+	var reloads httpservice.ReloadLog // remembers what it has logged
 	var peerWarnings []string
 	for {
 		select {
@@ -35,7 +35,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.followCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			reloads = service.ReloadLog{} // so that the operator sees a lasting error again
+			reloads = httpservice.ReloadLog{} // so that the operator sees a lasting error again
 			n.followCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)
@@ -62,7 +62,7 @@ func (n *Node) withSession(do func(*session)) {
 }
 
 // followCertificate reloads the certificate for other nodes if its files have changed.
-func (n *Node) followCertificate(reloads *service.ReloadLog) {
+func (n *Node) followCertificate(reloads *httpservice.ReloadLog) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
 		reloads.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)

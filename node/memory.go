@@ -5,9 +5,9 @@ import (
 
 	"github.com/docker/go-units"
 
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/memory"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/state"
 )
 
@@ -53,7 +53,7 @@ func (c Config) memoryBudgets() memoryBudgets {
 		memTable:    fit(state.DefaultMemTableBytes, 24),
 		answerCache: fit(lookup.DefaultCacheBytes, 12),
 		requests:    max(minRequestBytes, fit(lookup.DefaultMemoryBytes, 6)),
-		connections: fit(service.MaxConnections, 256<<10),
+		connections: fit(httpservice.MaxConnections, 256<<10),
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/cause"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -80,7 +80,7 @@ type mesh struct {
 func openMesh(n *Node) (*peer.Mesh, error) {
 	m, err := peer.Open(n.peerConfig())
 	if err != nil {
-		return nil, service.Unopened("node-listen "+n.config.NodeListen, err)
+		return nil, httpservice.Unopened("node-listen "+n.config.NodeListen, err)
 	}
 	return m, nil
 }
@@ -114,7 +114,7 @@ type meshLinks struct {
 
 	server       *http.Server
 	served       chan struct{} // closed when server has ended
-	runningCalls service.Handlers
+	runningCalls httpservice.Handlers
 	raft         *raftLayer
 	acceptsRaft  func(from string) bool
 }
@@ -142,14 +142,14 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answe
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
 		served := l.runningCalls.Run(func() { answerCall(w, r, answer) })
 		if !served {
-			service.Refuse(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
+			httpservice.Refuse(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
 		}
 	})
 
 	calls := m.peer.Calls()
 	go func() {
 		defer close(l.served)
-		if err := service.Serve(l.server, calls); err != nil {
+		if err := httpservice.Serve(l.server, calls); err != nil {
 			m.log.Debug("node-to-node calls ended", "error", err)
 		}
 	}()
@@ -170,7 +170,7 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	from, _ := r.Context().Value(peerName{}).(string)
 	reply, err := answer(r.Context(), from, r.PathValue("method"), request)
 	if err != nil {
-		service.Refuse(w, http.StatusBadRequest, err.Error(), cause.Of(err))
+		httpservice.Refuse(w, http.StatusBadRequest, err.Error(), cause.Of(err))
 		return
 	}
 

@@ -18,8 +18,8 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/metric"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
@@ -186,12 +186,12 @@ func TestBudgetsTable(t *testing.T) {
 
 	// The first rows must state the limits that the code has.
 	for i, want := range []string{
-		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", service.MinDescriptors),
+		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", httpservice.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
-			service.MaxConnections, service.MaxConnectionsAddress, service.MaxConnectionsAddress*wire.SiteShares),
-		fmt.Sprintf("requests at a time on one connection of HTTP/2 | %d | –", service.MaxStreamsConnection),
-		fmt.Sprintf("what a connection of HTTP/2 keeps in memory for reading | one frame of %d KiB | –", service.MaxFrame>>10),
-		fmt.Sprintf("what the system holds of an answer that the client does not read | %d KiB, on Linux | –", service.MostUnsent>>10),
+			httpservice.MaxConnections, httpservice.MaxConnectionsAddress, httpservice.MaxConnectionsAddress*wire.SiteShares),
+		fmt.Sprintf("requests at a time on one connection of HTTP/2 | %d | –", httpservice.MaxStreamsConnection),
+		fmt.Sprintf("what a connection of HTTP/2 keeps in memory for reading | one frame of %d KiB | –", httpservice.MaxFrame>>10),
+		fmt.Sprintf("what the system holds of an answer that the client does not read | %d KiB, on Linux | –", httpservice.MostUnsent>>10),
 		fmt.Sprintf("connections to the node port that have not shown a member's certificate | %d, each for %.0f s; half of them are reserved for members' addresses |",
 			peer.DefaultMaxHandshakes, peer.DefaultHandshakeTimeout.Seconds()),
 	} {

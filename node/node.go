@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -38,7 +38,7 @@ type Node struct {
 	config    Config
 	version   string
 	log       *slog.Logger
-	public    *service.Service        // the locked directory, and the public listener
+	public    *httpservice.Service    // the locked directory, and the public listener
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
 	logSigner *logsigner.Signer       // signs the transparency log; nil without a checkpoint key
 	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
@@ -66,13 +66,13 @@ type Node struct {
 	backupFiles *lastbackup.Manifest
 	runs        *lastbackup.Runs
 
-	descriptors   descriptors   // the process's limit of open files
-	admin         net.Listener  // nil if it is off
-	adminToken    string        // token for calls to admin; empty for a unix socket
-	ready, broken chan struct{} // see Ready and Broken
-	drain         service.Drain // begins when Run is asked to stop
-	stopping      chan struct{} // closed when Run stops accepting requests
-	reload        chan struct{} // holds one request of Reload for the maintenance loop
+	descriptors   descriptors       // the process's limit of open files
+	admin         net.Listener      // nil if it is off
+	adminToken    string            // token for calls to admin; empty for a unix socket
+	ready, broken chan struct{}     // see Ready and Broken
+	drain         httpservice.Drain // begins when Run is asked to stop
+	stopping      chan struct{}     // closed when Run stops accepting requests
+	reload        chan struct{}     // holds one request of Reload for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
 }
@@ -98,7 +98,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}),
 		reload: make(chan struct{}, 1),
 	}
-	if n.public, err = service.Lock(config.listener(), log); err != nil {
+	if n.public, err = httpservice.Lock(config.listener(), log); err != nil {
 		return nil, err
 	}
 	log.Info("starting", "version", version)
@@ -181,7 +181,7 @@ func (n *Node) listen() (err error) {
 		return err
 	}
 
-	n.admin, err = service.ListenAdmin(n.config.Admin)
+	n.admin, err = httpservice.ListenAdmin(n.config.Admin)
 	if err != nil {
 		return err
 	}
@@ -292,7 +292,9 @@ func (n *Node) Run(parent context.Context) error {
 	public := n.drain.Handler(n.markPlannedOutages(n.publicHandler()))
 	start("http listener", func() error { return n.public.Serve(ctx, public) })
 	if n.admin != nil {
-		start("admin listener", func() error { return service.ServeUntil(ctx, n.adminServer(), n.admin, n.config.ShutdownGrace, n.log) })
+		start("admin listener", func() error {
+			return httpservice.ServeUntil(ctx, n.adminServer(), n.admin, n.config.ShutdownGrace, n.log)
+		})
 	}
 
 	start("registry", func() error { return n.runSessions(ctx) })

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -338,7 +338,7 @@ func TestAddressInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	c := Config{Data: t.TempDir(), HTTP: n.public.Connections().Addr().String(), Admin: AdminOff, Dev: true}
-	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, service.ErrAddressInUse) ||
+	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, httpservice.ErrAddressInUse) ||
 		!strings.Contains(err.Error(), c.HTTP) {
 		t.Errorf("got %v, want an error that says which address is in use", err)
 	}

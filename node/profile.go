@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -45,7 +45,7 @@ func (n *Node) profile() peerrpc.Profile {
 // content. Different roots of one zone are equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
-	settings := setting.Shared(c)
+	settings := settingtag.Shared(c)
 
 	// These values are computed, or have a form of their own.
 	scrubEvery, _, eraseWithin := c.scrubTimes()

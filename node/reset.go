@@ -17,7 +17,7 @@ import (
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/durable"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
@@ -52,7 +52,7 @@ func Reset(config Config) (oldData string, err error) {
 	}
 
 	// Unlike lockOffline, this needs no free space: a full disk is one reason to empty a node.
-	lock, err := service.LockDir(config.Data, slog.Default())
+	lock, err := httpservice.LockDir(config.Data, slog.Default())
 	if err != nil {
 		return "", fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)
 	}

@@ -16,10 +16,10 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/lookup"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
@@ -49,8 +49,8 @@ type session struct {
 	api      *api.Server
 	explored *resolver.Resolver // resolves records for the explorer, a web page for lookups
 	metrics  *prometheus.Registry
-	handlers service.Handlers // running handlers that use the fields above
-	ended    context.Context  // done once the session begins to close
+	handlers httpservice.Handlers // running handlers that use the fields above
+	ended    context.Context      // done once the session begins to close
 	end      context.CancelFunc
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -132,7 +132,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if silence.Is(context.Cause(g.waiting)) && r.patience(reg) >= silence.HedgeDelay {
+	if stall.Is(context.Cause(g.waiting)) && r.patience(reg) >= stall.HedgeDelay {
 		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
 		r.fetcher.transportOf(country).Skip(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
@@ -270,7 +270,7 @@ func (r *prefetcher) makeRoom(at position) bool {
 // node.
 func (r *prefetcher) patience(reg Registry) time.Duration {
 	if len(reg.Nodes) > 1 || r.fetcher.options.Silence > 0 {
-		return min(r.fetcher.options.Timeout/4, silence.HedgeDelay)
+		return min(r.fetcher.options.Timeout/4, stall.HedgeDelay)
 	}
 	return r.fetcher.options.Timeout / 4
 }

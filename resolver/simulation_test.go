@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/lookup"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -96,7 +96,7 @@ func (r *run) start() {
 		return
 	}
 
-	config := resolverserver.APIConfig{Resolver: r.resolver, NodeTimeout: setting.WithDefaults(resolverserver.Config{}).NodeTimeout}
+	config := resolverserver.APIConfig{Resolver: r.resolver, NodeTimeout: settingtag.WithDefaults(resolverserver.Config{}).NodeTimeout}
 	server := rogue.Must(resolverserver.NewAPI(lookup.Config{}, config, slog.New(slog.DiscardHandler)))
 	r.Cleanup(server.Close)
 	r.url = memnet.Serve(r.T, server.Handler()).URL
@@ -133,7 +133,7 @@ func (r *run) options() (o resolver.Options) {
 	switch r.frontEnd {
 	case httpServer:
 		o = resolver.Options{Backoff: true, MaxStale: resolver.LongestStale,
-			Silence: setting.WithDefaults(resolverserver.Config{}).NodeTimeout, Timeout: resolver.GenerousTimeout}
+			Silence: settingtag.WithDefaults(resolverserver.Config{}).NodeTimeout, Timeout: resolver.GenerousTimeout}
 	case command:
 		o = resolver.Options{Backoff: true, Refresh: -1, Timeout: client.DefaultTimeout}
 	}

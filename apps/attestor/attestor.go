@@ -23,8 +23,8 @@ import (
 
 	"github.com/dcann/dcann/apps/attestor/attest"
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/requestlog"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -107,7 +107,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err := a.NotReady(); err != nil {
 		requestlog.SetReason(w, "not ready")
-		service.Refuse(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
+		httpservice.Refuse(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
 		return
 	}
 

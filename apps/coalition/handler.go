@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/apps/coalition/compare"
 	"github.com/dcann/dcann/internal/cause"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -65,7 +65,7 @@ func (c *Coalition) Handler() http.Handler {
 				_, _ = io.WriteString(w, t.Text+"\n")
 			}
 		case c.offer.Load() == nil:
-			service.Refuse(w, http.StatusServiceUnavailable, "The coalition is not ready.", cause.NotAccepting)
+			httpservice.Refuse(w, http.StatusServiceUnavailable, "The coalition is not ready.", cause.NotAccepting)
 		default:
 			mux.ServeHTTP(w, r)
 		}

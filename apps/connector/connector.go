@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/connector/api"
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/connector/login"
-	"github.com/dcann/dcann/apps/connector/news"
+	"github.com/dcann/dcann/apps/connector/updates"
 	"github.com/dcann/dcann/apps/connector/webhooks"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/limit"
@@ -36,7 +36,7 @@ type Settings struct {
 	Scopes       login.Scopes
 	Applications []customers.Application
 	Wallets      []login.Wallet
-	Offers       []news.Offer
+	Offers       []updates.Offer
 }
 
 // Outage is the maximum age of a proof that reads accept while its registry is unreachable. A gate has the
@@ -73,7 +73,7 @@ type Connector struct {
 
 	Store    *customers.Store
 	Login    *login.Provider
-	News     *news.News
+	News     *updates.News
 	Webhooks *webhooks.Sender
 
 	company *company.Company // uses Config.ReadResolver
@@ -138,7 +138,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 		return err
 	}
 
-	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
+	c.News, err = updates.New(updates.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
 		Resolver: config.Resolver, Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers,
 		Clients: config.Clients, Log: config.Log})
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 )
 
@@ -58,7 +58,7 @@ func Run(ctx context.Context, env Env, o Options) (err error) {
 	}
 
 	if o.HTTP == "" {
-		o.HTTP = freeOr(setting.WithDefaults(node.Config{}).HTTP)
+		o.HTTP = freeOr(settingtag.WithDefaults(node.Config{}).HTTP)
 	}
 	if _, _, err := net.SplitHostPort(o.HTTP); err != nil {
 		return errtag.Usagef("--http %q: expected host:port", o.HTTP)

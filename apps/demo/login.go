@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/attestor/attest"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -30,7 +30,7 @@ func ServeLogin(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	listener, err := service.ListenTCP(address)
+	listener, err := httpservice.ListenTCP(address)
 	if err != nil {
 		return "", err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/backup"
 	"github.com/dcann/dcann/apps/gate/internal/damage"
 	"github.com/dcann/dcann/apps/gate/internal/files"
-	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage"
@@ -27,9 +27,9 @@ import (
 
 // The arguments and results of these operations.
 type (
-	PlaceInfo   = places.Info
-	PlaceFilter = places.Filter
-	MappedPlace = places.Mapped
+	PlaceInfo   = folders.Info
+	PlaceFilter = folders.Filter
+	MappedPlace = folders.Mapped
 	DamagedFile = damage.File
 	Orphan      = files.Orphan
 )

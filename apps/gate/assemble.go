@@ -8,12 +8,12 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/damage"
 	"github.com/dcann/dcann/apps/gate/internal/erase"
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
+	"github.com/dcann/dcann/apps/gate/internal/grantfeed"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/maintenance"
-	"github.com/dcann/dcann/apps/gate/internal/news"
 	"github.com/dcann/dcann/apps/gate/internal/ownership"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
@@ -39,8 +39,8 @@ func (g *Gate) assembleAccess() {
 	now := g.now
 	_, exclusive := c.Rows.(storage.Exclusive)
 
-	g.parties = parties.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
-	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
+	g.parties = lookups.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
+	g.provider = &lookups.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
 		ReloadKey: c.ReloadKey}
 
 	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
@@ -48,7 +48,7 @@ func (g *Gate) assembleAccess() {
 		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
 	g.grants = &grants.Set{Exclusive: exclusive, Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
-	g.news = &news.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
+	g.news = &grantfeed.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
 
 	g.secrets = &tokens.Secrets{Store: s, Guard: g.guard, Provider: g.provider, Now: now}
 	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
@@ -86,12 +86,12 @@ func (g *Gate) assembleCustomers() {
 	deleter := files.NewDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
-	acceptor := &places.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
-	g.reacceptor = &places.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
+	acceptor := &folders.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
+	g.reacceptor = &folders.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
 		Ownership: g.ownership}
-	g.moves = &places.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
+	g.moves = &folders.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
 		Upstream: c.Upstream != nil, Folders: g.upstream}
-	g.places = &places.Set{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+	g.places = &folders.Set{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
@@ -112,7 +112,7 @@ func (g *Gate) assembleCustomers() {
 
 func (g *Gate) assembleRouter() {
 	c := g.config
-	issuers := parties.NewIssuers(g.provider)
+	issuers := lookups.NewIssuers(g.provider)
 	limiter := &uploads.Limiter{MaxFileBytes: c.Limits.FileBytes, HasRoom: c.HasRoom}
 
 	routes := &router{
@@ -126,7 +126,7 @@ func (g *Gate) assembleRouter() {
 		meter:    g.meter,
 		readOnly: rows.ReadOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		requests: parties.Rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
+		requests: lookups.Rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
 		now:      g.now,
 		log:      c.Log,
 		onAnswer: c.OnAnswer,

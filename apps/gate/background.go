@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/damage"
-	"github.com/dcann/dcann/apps/gate/internal/news"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/grantfeed"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -58,10 +58,10 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.startPasses(ctx, g.reacceptor.Passes())
 }
 
-func (g *Gate) startPasses(ctx context.Context, all []passes.Pass) {
+func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 	polling := make(chan struct{}, 1)
 	for _, p := range all {
-		runner := &passes.Runner{Pass: p, Store: g.store, Journal: g.journal.ID(), Now: g.now, Polling: polling}
+		runner := &storewalk.Runner{Pass: p, Store: g.store, Journal: g.journal.ID(), Now: g.now, Polling: polling}
 		g.stopped.Go(func() { g.every(ctx, p.Poll, runner.Resume) })
 	}
 }
@@ -74,8 +74,8 @@ func (g *Gate) startNews(ctx context.Context) {
 	if g.config.NoNotices {
 		return
 	}
-	options := news.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
-	n := news.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
+	options := grantfeed.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
+	n := grantfeed.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
 		return g.parties.Get(ctx, company).WithMaxAge(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {

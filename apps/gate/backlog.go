@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/erase"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
 // Backlog says how far the background work on a gate's store is.
@@ -41,7 +41,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	b.Erasures = len(customers)
 
 	err := s.View(ctx, func(t *rows.Txn) error {
-		for _, e := range rows.Scan[passes.Row](t, rows.PrefixPass, "", rows.PageSize) {
+		for _, e := range rows.Scan[storewalk.Row](t, rows.PrefixPass, "", rows.PageSize) {
 			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 

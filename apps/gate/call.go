@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/files"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/gate/internal/uploads"
 	"github.com/dcann/dcann/internal/limit"
@@ -26,7 +26,7 @@ type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	from   limit.Source   // the client's address, for rate limits
-	issuer parties.Issuer // the gate's URL that the request addresses
+	issuer lookups.Issuer // the gate's URL that the request addresses
 	route  string         // the route's name in metrics
 	status int            // 0 until the response header is written
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/files"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/readiness"
 )
@@ -32,8 +32,8 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 	}
 
 	p, err := g.provider.Record(ctx)
-	if err == nil && p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved != nil {
-		err = p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved
+	if err == nil && p.WithMaxAge(lookups.MaxProofAge, g.now()).Unproved != nil {
+		err = p.WithMaxAge(lookups.MaxProofAge, g.now()).Unproved
 	}
 	if err != nil {
 		err = g.parties.WithCause(g.provider.ID, err)
@@ -50,7 +50,7 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 		readiness.Fail.Check("record"),
 		readiness.Warn.Texts("journal", journalWarnings...),
 		readiness.Warn.Check("record-proof", err),
-		readiness.Warn.If("rotation-keys", g.RotationKeysChanged(), parties.RotationWarning),
+		readiness.Warn.If("rotation-keys", g.RotationKeysChanged(), lookups.RotationWarning),
 		readiness.Warn.Texts("damage", g.damages.Warnings()...),
 		readiness.Warn.Texts("storage", g.health.check(ctx, g.config, g.now())...),
 		readiness.Warn.Texts("ownership", g.ownership.Warnings(ctx)...),

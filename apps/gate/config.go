@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -159,7 +159,7 @@ func (c *Config) complete() error {
 		return fmt.Errorf("provider: %w", err)
 	}
 
-	c.Settings = setting.WithDefaults(c.Settings)
+	c.Settings = settingtag.WithDefaults(c.Settings)
 	switch {
 	case c.Key == nil || c.Trust == nil || c.Rows == nil || c.Revocations == "":
 		return errors.New("gate.Config needs the fields Key, Trust, Rows and Revocations")
@@ -218,7 +218,7 @@ func (s Settings) Validate() error {
 	case largest > 1<<60:
 		return fmt.Errorf("a limit in the gate's settings is %d: expected 1 to 2^60", largest)
 	}
-	return setting.Validate(s)
+	return settingtag.Validate(s)
 }
 
 // quota returns the limits on what one customer stores.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
-	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
 )
@@ -18,14 +18,14 @@ type (
 
 // The arguments and results of Customers.InviteAll.
 type (
-	InvitationBatch   = places.Batch
+	InvitationBatch   = folders.Batch
 	InvitationRequest = accounts.Request
 	InvitedFolder     = accounts.Folder
-	Invited           = places.Invited
+	Invited           = folders.Invited
 )
 
 // MaxInvitedFolders is the most folders in one invitation.
-const MaxInvitedFolders = places.MaxInvitedFolders
+const MaxInvitedFolders = folders.MaxInvitedFolders
 
 // Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault.
 type Customer struct {

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/erase"
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/maintenance"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 	"github.com/dcann/dcann/registry"
@@ -30,9 +30,9 @@ import (
 type Customers struct {
 	store       rows.Store
 	invitations *accounts.Invitations
-	places      *places.Set
+	places      *folders.Set
 	meter       *accounts.Meter
-	parties     *parties.Resolver
+	parties     *lookups.Resolver
 	trash       *trash.Bin
 	orphans     *files.Orphans
 	upstream    files.UpstreamFolders

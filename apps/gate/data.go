@@ -6,8 +6,8 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/damage"
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
-	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/gate/internal/uploads"
@@ -28,7 +28,7 @@ type dataHandlers struct {
 	uploads *uploads.Limiter
 	backend files.Backend
 	files   *files.Set
-	moves   *places.Moves
+	moves   *folders.Moves
 
 	upstream bool // the files are at an upstream
 }

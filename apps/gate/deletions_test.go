@@ -34,9 +34,9 @@ var deletionsOnRequest = map[string]string{
 	"internal/files/backend_upstream.go delete":     "a holder or the provider deletes a file",
 	"internal/files/backend_upstream.go remove":     "the provider removes a file",
 	"internal/files/files.go Remove":                "the provider removes a file",
-	"internal/places/admin.go RemoveAt":             "the provider removes a place",
-	"internal/places/places.go Delete":              "a holder deletes a place",
-	"internal/places/places.go remove":              "a holder or the provider removes a place",
+	"internal/folders/admin.go RemoveAt":            "the provider removes a place",
+	"internal/folders/folders.go Delete":            "a holder deletes a place",
+	"internal/folders/folders.go remove":            "a holder or the provider removes a place",
 }
 
 // A copy of a gate must not delete the original's files. So each call that can delete a file is in the deleter, which asks

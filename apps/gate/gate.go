@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/damage"
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
+	"github.com/dcann/dcann/apps/gate/internal/grantfeed"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/maintenance"
-	"github.com/dcann/dcann/apps/gate/internal/news"
 	"github.com/dcann/dcann/apps/gate/internal/ownership"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/places"
 	"github.com/dcann/dcann/apps/gate/internal/replay"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
@@ -48,8 +48,8 @@ type Gate struct {
 	journal     *journal.File // the guard owns it
 	guard       *rollback.Guard
 	ownership   *ownership.Claim
-	parties     *parties.Resolver
-	provider    *parties.Provider
+	parties     *lookups.Resolver
+	provider    *lookups.Provider
 	secrets     *tokens.Secrets
 	tokens      *tokens.Service
 	access      *grants.Checker
@@ -57,17 +57,17 @@ type Gate struct {
 	grants      *grants.Set
 	trash       *trash.Bin
 	backend     files.Backend
-	moves       *places.Moves
+	moves       *folders.Moves
 	files       *files.Set
 	damages     *damage.Tracker
 	upstream    files.UpstreamFolders
 	orphans     *files.Orphans
 	customers   *Customers
 	meter       *accounts.Meter
-	places      *places.Set
-	news        *news.Feed
+	places      *folders.Set
+	news        *grantfeed.Feed
 	maintenance *maintenance.Sweeper
-	reacceptor  *places.Reacceptor
+	reacceptor  *folders.Reacceptor
 	handler     http.Handler
 	health      storeHealth
 

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
+	"github.com/dcann/dcann/apps/gate/internal/grantfeed"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/news"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/tokens"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
@@ -30,15 +30,15 @@ import (
 // proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
 // down. tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
 type handlers struct {
-	provider *parties.Provider
-	issuers  *parties.Issuers
+	provider *lookups.Provider
+	issuers  *lookups.Issuers
 	tokens   *tokens.Service
 	receipts *grants.Receipts
-	news     *news.Feed
+	news     *grantfeed.Feed
 	grants   *grants.Set
 	trash    *trash.Bin
-	places   *places.Set
-	moves    *places.Moves
+	places   *folders.Set
+	moves    *folders.Moves
 	now      func() time.Time
 	features []vault.Feature
 	config   *Config
@@ -67,7 +67,7 @@ func (h *handlers) metadata(c *call) error {
 
 // place answers PUT, POST and DELETE of dcann/places/{id}.
 func (h *handlers) place(c *call, id string) error {
-	if err := places.CheckID(id); err != nil {
+	if err := folders.CheckID(id); err != nil {
 		return err
 	}
 	if c.r.Method == http.MethodDelete {
@@ -89,7 +89,7 @@ func (h *handlers) place(c *call, id string) error {
 		return err
 	}
 
-	if err := places.CheckMove(request); err != nil {
+	if err := folders.CheckMove(request); err != nil {
 		return err
 	}
 
@@ -353,7 +353,7 @@ func (h *handlers) listNews(c *call) error {
 		return err
 	}
 
-	after, err := news.ParseCursor(c.r.URL.Query().Get("after"))
+	after, err := grantfeed.ParseCursor(c.r.URL.Query().Get("after"))
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) 
 
 // inPacedPass reports whether the caller is background work, such as the month's metering. That begins at any time after a start,
 // and does not delay it.
-func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal/passes.")) }
+func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal/storewalk.")) }
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {

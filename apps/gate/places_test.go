@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/apps/storage/dir"
 	"github.com/dcann/dcann/internal/cause"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
@@ -387,7 +387,7 @@ func TestSettingsValidatePriceAndTerms(t *testing.T) {
 		{price: "", terms: "https://me@vault.example/", fault: "terms"},
 		{price: "", terms: "https://vault.example/a b", fault: "terms"},
 	} {
-		err := setting.WithDefaults(gate.Settings{Price: c.price, Terms: c.terms}).Validate()
+		err := settingtag.WithDefaults(gate.Settings{Price: c.price, Terms: c.terms}).Validate()
 		if c.fault == "" && err != nil {
 			t.Errorf("price %q, terms %q: got %v, want nil", c.price, c.terms, err)
 		}
@@ -440,7 +440,7 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 
 // A tag cannot refer to a constant, so this test ties the two together.
 func TestSettingsFitTheRegistrysLimits(t *testing.T) {
-	s := setting.WithDefaults(gate.Settings{Outage: proof.MaxAge})
+	s := settingtag.WithDefaults(gate.Settings{Outage: proof.MaxAge})
 	if err := s.Validate(); err != nil || s.Places != registry.MaxStrands {
 		t.Errorf("got %d places and %v, want %d places, and an outage of proof.MaxAge to be valid", s.Places, err, registry.MaxStrands)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/uploads"
@@ -29,8 +29,8 @@ const requestBurstSeconds = 2
 
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
-	provider *parties.Provider
-	issuers  *parties.Issuers
+	provider *lookups.Provider
+	issuers  *lookups.Issuers
 	handlers *handlers
 	data     *dataHandlers
 	meter    *accounts.Meter

@@ -10,10 +10,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/requestlog"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -31,7 +31,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 		if s.Monitor == "" || !timeutil.Sleep(opening, slowOpening) {
 			return
 		}
-		l, err := service.ListenTCP(s.Monitor)
+		l, err := httpservice.ListenTCP(s.Monitor)
 		if err != nil {
 			return // listenPrivately reports it
 		}
@@ -43,7 +43,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 		})
 		probes := s.Probes(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
-		_ = service.ServeUntil(opening, service.HTTPServer(probes, s.Log), l, 0, s.Log) // the server starts without it
+		_ = httpservice.ServeUntil(opening, httpservice.HTTPServer(probes, s.Log), l, 0, s.Log) // the server starts without it
 	})
 	return open(ctx, s)
 }
@@ -55,27 +55,27 @@ const slowOpening = 250 * time.Millisecond
 func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
-		private := service.HTTPServer(service.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
-		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return service.ServeUntil(ctx, private, l, 0, s.Log) })
+		private := httpservice.HTTPServer(httpservice.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
+		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return httpservice.ServeUntil(ctx, private, l, 0, s.Log) })
 		return private
 	}
 
 	var socket net.Listener
 	if s.Socket != "" {
 		bound.Admin = "unix:" + s.Socket
-		if socket, err = service.ListenAdmin(bound.Admin); err != nil {
+		if socket, err = httpservice.ListenAdmin(bound.Admin); err != nil {
 			return bound, err
 		}
-		service.LogCalls(serve(socket, own.Admin), s.Log)
+		httpservice.LogCalls(serve(socket, own.Admin), s.Log)
 	}
 
 	if s.Monitor != "" {
-		l, err := service.ListenTCP(s.Monitor)
+		l, err := httpservice.ListenTCP(s.Monitor)
 		if err != nil {
 			if socket != nil {
 				_ = socket.Close() // it has had no call
 			}
-			return bound, service.Unopened("monitor "+s.Monitor, err)
+			return bound, httpservice.Unopened("monitor "+s.Monitor, err)
 		}
 		bound.Monitor = "http://" + l.Addr().String()
 		serve(l, http.NotFoundHandler())

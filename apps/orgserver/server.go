@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/zonewatch"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -101,7 +101,7 @@ func (s *Server) watch(ctx context.Context) {
 	for pause := 10 * time.Millisecond; timeutil.Sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		s.Registries.checkCache()
 		switch err := s.Checks().Err(); {
-		case errors.Is(err, service.ErrStopping): // planned, so no warning
+		case errors.Is(err, httpservice.ErrStopping): // planned, so no warning
 		case err == nil && !ready:
 			said = ""
 			ready = true

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -85,7 +85,7 @@ func (s *Shop) Handler() http.Handler {
 
 	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // the button after a failed purchase
 	s.offer(mux)
-	return service.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
+	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
 // fail shows a page's error. It ends the session if the device that began it, or that signed its grant, was removed.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/requestlog"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"
@@ -43,7 +43,7 @@ func (w *Witness) Handler() http.Handler {
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
-	return requestlog.Handler(service.NoStoreByDefault(mux), w.config.Log)
+	return requestlog.Handler(httpservice.NoStoreByDefault(mux), w.config.Log)
 }
 
 // handle adapts a function that returns text or an error to an HTTP handler.
@@ -61,7 +61,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 			out.WriteHeader(http.StatusConflict)
 			fmt.Fprintln(out, int64(size))
 		case status != 0:
-			service.Refuse(out, status, err.Error(), cause.Of(err))
+			httpservice.Refuse(out, status, err.Error(), cause.Of(err))
 		default:
 			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
 			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",

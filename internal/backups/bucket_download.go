@@ -8,7 +8,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // download reads an object. It resumes at its offset after a broken connection or an outage, so a long restore does not
@@ -118,7 +118,7 @@ func (d *download) readOnce(p []byte) (n int, err error) {
 		n, err = d.body.Read(p)
 	}
 	if !watchdog.Stop() {
-		err = silence.Error(limit)
+		err = stall.Error(limit)
 	}
 	if err == nil {
 		return n, nil

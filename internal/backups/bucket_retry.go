@@ -12,7 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/dcann/dcann/internal/s3"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -57,7 +57,7 @@ func isTransient(err error) bool {
 		return false
 	}
 	cutOff := errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF)
-	return cutOff || silence.Is(err) || s3.IsUnavailable(err)
+	return cutOff || stall.Is(err) || s3.IsUnavailable(err)
 }
 
 // retry retries a request while the service is unavailable. An attempt times out if it does not call alive within
@@ -75,7 +75,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		watchdog := time.AfterFunc(limit, cancel)
 		err := request(watched, func() { watchdog.Reset(limit) })
 		if err != nil && watched.Err() != nil && ctx.Err() == nil {
-			err = silence.Error(limit)
+			err = stall.Error(limit)
 		}
 		watchdog.Stop()
 		cancel()
@@ -107,7 +107,7 @@ func (o *outage) end() { o.began = time.Time{} }
 // pause waits before the next attempt. It returns false if the retry period is over or ctx is done.
 func (o *outage) pause(ctx context.Context, failure error) bool {
 	if o.began.IsZero() {
-		silent, _ := errors.AsType[silence.Error](failure)
+		silent, _ := errors.AsType[stall.Error](failure)
 		o.began = time.Now().Add(-time.Duration(silent))
 		o.nextPause = minPause
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/durable"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 )
 
 // This file implements the test restore that a timer runs. Nobody reads its output, so it validates the result and records
@@ -50,7 +50,7 @@ func (r *Rehearsal) runUnattended(ctx context.Context, data string, restore rest
 	}
 
 	base := filepath.Join(scratch, unattendedDir)
-	lock, err := service.LockDir(base, r.Log)
+	lock, err := httpservice.LockDir(base, r.Log)
 	if err != nil {
 		return fmt.Errorf("--rehearse: %w", err)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
-	serving "github.com/dcann/dcann/internal/service"
+	serving "github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry/wire"
 )

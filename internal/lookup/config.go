@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -92,7 +92,7 @@ type machineClock struct{}
 func (machineClock) Now() time.Time { return time.Now() }
 
 func (c Config) withDefaults() Config {
-	c = setting.WithDefaults(c)
+	c = settingtag.WithDefaults(c)
 	if c.Checks == nil {
 		c.Checks = func() readiness.List { return nil }
 	}

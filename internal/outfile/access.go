@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // inheritAccess gives the draft the owner, group and mode of the file at path, if that exists, so that its readers keep their access.
@@ -18,12 +18,12 @@ func (d *Draft) inheritAccess(path string) {
 
 	// In a directory such as /tmp, anybody could have made the target, in order to read what root writes there.
 	dir, err := os.Stat(filepath.Dir(path))
-	if err != nil || dir.Mode()&fs.ModeSticky != 0 && owner.Of(old) != os.Geteuid() && owner.Of(old) != owner.Of(dir) {
+	if err != nil || dir.Mode()&fs.ModeSticky != 0 && fileowner.Of(old) != os.Geteuid() && fileowner.Of(old) != fileowner.Of(dir) {
 		return
 	}
 
 	mode := old.Mode().Perm()
-	if !owner.Inherit(d.file, old) || copyACL(d.file, path) != nil {
+	if !fileowner.Inherit(d.file, old) || copyACL(d.file, path) != nil {
 		mode &^= 0o070
 	}
 	_ = d.file.Chmod(mode) // some file systems have no modes

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // replacers are the ways to replace the file "target" in a directory.
@@ -53,9 +53,9 @@ func TestReplacedFileKeepsOwnerAndMode(t *testing.T) {
 			must(t, replace(dir))
 			info, err := os.Stat(target)
 			must(t, err)
-			if owner.Of(info) != wantOwner || info.Mode() != wantMode {
+			if fileowner.Of(info) != wantOwner || info.Mode() != wantMode {
 				t.Errorf("%s in a directory of mode %s: got the owner %d and the mode %s, want %d and %s",
-					name, dirMode, owner.Of(info), info.Mode(), wantOwner, wantMode)
+					name, dirMode, fileowner.Of(info), info.Mode(), wantOwner, wantMode)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
 // Package retry repeats a call that has failed, for a limited time. Loops that track progress, or share one limit among
-// many calls (package retrywindow), do not use it.
+// many calls (package listretry), do not use it.
 package retry
 
 import (

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/readiness"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -58,9 +58,9 @@ func Runs(run func(context.Context)) func(context.Context) error {
 // HTTP is the Server of all but the node: a locked directory, a public listener with TLS, the probes and the common metrics.
 type HTTP struct {
 	*Process
-	Listener *service.Service
+	Listener *httpservice.Service
 	Metrics  *prometheus.Registry
-	Drain    service.Drain // begins at the signal to stop; the contexts of the parts end after it
+	Drain    httpservice.Drain // begins at the signal to stop; the contexts of the parts end after it
 
 	parts             *Parts
 	signers           signerProbe
@@ -70,13 +70,13 @@ type HTTP struct {
 }
 
 // OpenHTTP locks the directory, binds the listener, and opens the parts. Their context ends when the server stops.
-func OpenHTTP(ctx context.Context, p *Process, c service.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
+func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
-	listener, err := service.Lock(c, p.Log)
+	listener, err := httpservice.Lock(c, p.Log)
 	if err != nil {
 		return nil, err
 	}
-	if err := listener.Listen(service.Places(listener.Descriptors)); err != nil {
+	if err := listener.Listen(httpservice.Places(listener.Descriptors)); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 
@@ -214,7 +214,7 @@ func (h *HTTP) public() http.Handler {
 		next = h.parts.Front(next)
 	}
 	if h.parts.OwnProbes == nil {
-		next = service.NoStoreByDefault(next)
+		next = httpservice.NoStoreByDefault(next)
 	}
 	return h.Drain.Handler(next)
 }

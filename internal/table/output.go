@@ -18,10 +18,10 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/formatversion"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/outfile"
-	"github.com/dcann/dcann/internal/owner"
 )
 
 // Output is the file with the results for the rows of a table. It appears only when it is whole. Until then the
@@ -63,17 +63,17 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 
-	lock := flock.New(path+lockSuffix(), flock.SetFlag(owner.LockFlags))
+	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFlags))
 	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
 
 	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
 	var err error
-	if o.file, err = os.OpenFile(path+".partial", owner.LockFlags, 0o600); err != nil {
-		return nil, errors.Join(owner.Explain(path+".partial", err), o.unlock())
+	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFlags, 0o600); err != nil {
+		return nil, errors.Join(fileowner.Explain(path+".partial", err), o.unlock())
 	}
-	owner.Give(o.file.Name()) // so that a job still runs after root has tried it in the job's directory
+	fileowner.Give(o.file.Name()) // so that a job still runs after root has tried it in the job's directory
 
 	if err := o.resume(task, next); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
@@ -195,7 +195,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	if err != nil {
 		return err
 	}
-	defer owner.Give(o.path + ".resume")
+	defer fileowner.Give(o.path + ".resume")
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -50,7 +50,7 @@ func TestRootLeavesItsOutputToOwnerOfDirectory(t *testing.T) {
 		must(0, o.Close(whole))
 
 		for _, file := range must(os.ReadDir(dir)) {
-			if got := owner.Of(must(file.Info())); got != job {
+			if got := fileowner.Of(must(file.Info())); got != job {
 				t.Errorf("%s belongs to %d, want %d", file.Name(), got, job)
 			}
 		}

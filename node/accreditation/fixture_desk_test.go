@@ -15,7 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/node/accreditation"
-	"github.com/dcann/dcann/node/accreditation/desk"
+	"github.com/dcann/dcann/node/accreditation/clerkpage"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -26,7 +26,7 @@ var requestLogLine = regexp.MustCompile(
 // startDesk serves the desk in dir for the registry at an address, and returns its link.
 func (c *country) startDesk(address, dir string) (link string, stop func()) {
 	t := c.t
-	d, err := desk.Open(dir, c.clientOf(address), newDomains(), time.Now)
+	d, err := clerkpage.Open(dir, c.clientOf(address), newDomains(), time.Now)
 	c.must(err)
 	listener := memnet.Listen()
 	link, err = d.WriteLink(listener.Addr())

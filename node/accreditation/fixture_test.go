@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -34,7 +34,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests run a real node in virtual time. Those of package desk are here too, so that the node is linked only once.
+// These tests run a real node in virtual time. Those of package clerkpage are here too, so that the node is linked only once.
 
 // memoryHost is the host of memnet's listeners. In these tests, localhost is its name.
 const memoryHost = "127.255.0.1"
@@ -43,7 +43,7 @@ const memoryHost = "127.255.0.1"
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // each node leaves megabytes
 
-	service.Listen = func(*net.ListenConfig, context.Context, string, string) (net.Listener, error) {
+	httpservice.Listen = func(*net.ListenConfig, context.Context, string, string) (net.Listener, error) {
 		return memnet.Listen(), nil
 	}
 	outbound.Dial = func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/labstack/echo/v5"
 
-	serving "github.com/dcann/dcann/internal/service"
+	serving "github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	serving "github.com/dcann/dcann/internal/service"
+	serving "github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/state"
 	"github.com/dcann/dcann/registry"

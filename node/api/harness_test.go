@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
+	serving "github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/retry"
-	serving "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"

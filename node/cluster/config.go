@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -231,7 +231,7 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	c = setting.WithDefaults(c)
+	c = settingtag.WithDefaults(c)
 	c.QuorumWait = cmp.Or(c.QuorumWait, logsigner.QuorumWait)
 	c.BatchCommands = cmp.Or(c.BatchCommands, state.MaxCommands)
 	c.BatchBytes = cmp.Or(c.BatchBytes, state.MaxBatchBytes)

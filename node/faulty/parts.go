@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster"
@@ -62,7 +62,7 @@ func Parts(getenv func(string) string) (p node.Parts) {
 // unsynced makes a node acknowledge what it has written to its Raft log before that is on the disk.
 func unsynced(c *cluster.Config) {
 	c.OpenLog = func(path string) (raftlog.File, error) {
-		o := boltlog.Options(2 * setting.WithDefaults(cluster.Settings{}).LogBytes)
+		o := boltlog.Options(2 * settingtag.WithDefaults(cluster.Settings{}).LogBytes)
 		o.NoSync = true
 		return boltlog.Open(path, o)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/logsigner"
 	"github.com/dcann/dcann/registry/proof"
@@ -132,8 +132,8 @@ func (x *extras) inherit(env Env, members []member) {
 	sources := map[string]source{}
 	for _, m := range members {
 		values, _ := env.SettingsIn(m.file) // it was just read
-		fields := map[string]setting.Field{}
-		for _, field := range setting.Fields(m.config) {
+		fields := map[string]settingtag.Field{}
+		for _, field := range settingtag.Fields(m.config) {
 			fields[field.Name] = field
 		}
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/vfsutil"
 	"github.com/dcann/dcann/node"
 )
@@ -82,7 +82,7 @@ func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {
 		return err
 	}
-	return owner.Copy(path, old)
+	return fileowner.Copy(path, old)
 }
 
 // writeNew writes a new file. It refuses to replace an existing one.

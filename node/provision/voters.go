@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/outfile"
-	"github.com/dcann/dcann/internal/owner"
 	"github.com/dcann/dcann/node/peerrpc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -119,7 +119,7 @@ func ReplaceSettings(path string, text []byte) error {
 	}
 
 	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
-		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old) // fails unless the draft has the owner
+		return outfile.Verdict{Existing: outfile.Replace}, fileowner.Copy(written, old) // fails unless the draft has the owner
 	})
 	return err
 }

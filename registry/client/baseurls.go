@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -53,13 +53,13 @@ type turns struct {
 	broken int  // answers in a row that have failed after that
 }
 
-// ask makes a request at one node after the other, as silence.Hedge does, until one gives the registry's answer.
+// ask makes a request at one node after the other, as stall.Hedge does, until one gives the registry's answer.
 // That may be a refusal.
 func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.good.Load())
 	answers := make([]answer, len(t.urls))
 	errs := make([]error, len(t.urls))
-	winner := silence.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
+	winner := stall.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
 		r := r
 		r.base = t.urls[i]
 		r.alive = alive

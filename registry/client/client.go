@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/internal/skew"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -71,7 +71,7 @@ type Client struct {
 	hops     int // how many registries have referred to the next one
 
 	description description
-	outages     *retrywindow.Windows // of the countries behind a resolver: see Resolve
+	outages     *listretry.Windows // of the countries behind a resolver: see Resolve
 
 	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
 	index atomic.Pointer[wire.Cursor]
@@ -101,7 +101,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	return &Client{
 		baseURLs:    baseURLs{urls: urls},
 		options:     o,
-		outages:     retrywindow.New(o.Retry),
+		outages:     listretry.New(o.Retry),
 		description: description{lock: make(chan struct{}, 1)},
 		http: &http.Client{
 			Transport: o.Transport,

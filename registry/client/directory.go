@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -41,7 +41,7 @@ func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([
 
 	lists := make([][]DirectoryEntry, len(r.Nodes))
 	errs := make([]error, len(r.Nodes))
-	best := silence.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
+	best := stall.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
 		lists[i], errs[i] = r.activeAt(ctx, r.Nodes[i], role, limit, alive)
 		return errs[i] == nil || errors.Is(errs[i], ErrTooManyOrganisations)
 	})

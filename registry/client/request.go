@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -16,7 +16,7 @@ import (
 // call describes one request, which may be made several times.
 type call struct {
 	base   string // set for each try
-	alive  func() // set for each try: see silence.Try
+	alive  func() // set for each try: see stall.Try
 	method string
 	path   string // with query
 	body   []byte
@@ -97,7 +97,7 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 // ping calls alive for as long as a node says that it lives. A slow write then stays with that node: all nodes
 // pass their writes to one leader, and a copy would only add to its load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
-	return silence.Every(ctx, silence.HedgeDelay/4, func(ctx context.Context) {
+	return stall.Every(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
 		if err != nil {
 			return

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/cause"
-	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -190,7 +190,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 		if fresh && s.Withheld == "" {
 			c.outages.Succeeded(country, string(provider))
 		}
-		if s.Withheld == registry.CountryUnreachable && c.outages.Failed(country, string(provider), retrywindow.UnknownWait) {
+		if s.Withheld == registry.CountryUnreachable && c.outages.Failed(country, string(provider), listretry.UnknownWait) {
 			awaited = provider
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -68,7 +68,7 @@ func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 }
 
 func bound(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
-	return time.AfterFunc(d, func() { giveUp(silence.Error(d)) })
+	return time.AfterFunc(d, func() { giveUp(stall.Error(d)) })
 }
 
 // eachLine calls each with every line of an answer that is not empty. next reads a line, or as much of it as
@@ -119,7 +119,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 // givenUp returns err. If the stream was given up because it was silent, it returns an error that says so
 // instead.
 func givenUp(ctx context.Context, r call, err error) error {
-	if silent, ok := errors.AsType[silence.Error](context.Cause(ctx)); ok && err != nil {
+	if silent, ok := errors.AsType[stall.Error](context.Cause(ctx)); ok && err != nil {
 		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.Shown(r.base), silent)
 	}
 	return err

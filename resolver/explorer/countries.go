@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/resolver"
@@ -95,7 +95,7 @@ func atANode[V any](ctx context.Context, e *Explorer, c country,
 
 	results := make([]V, len(r.Nodes))
 	errs := make([]error, len(r.Nodes))
-	winner := silence.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, _ func()) (settled bool) {
+	winner := stall.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, _ func()) (settled bool) {
 		node, err := client.New(r.Nodes[i], client.Options{Transport: r.Transport})
 		if err != nil {
 			errs[i] = err

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/limit"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -82,7 +82,7 @@ func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages
 
 func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Cache-Control", "max-age=3600")
-	http.ServeFileFS(service.NoStoreForErrors(w), r, files, name)
+	http.ServeFileFS(httpservice.NoStoreForErrors(w), r, files, name)
 }
 
 // page is what a template gets.

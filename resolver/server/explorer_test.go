@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -95,7 +95,7 @@ func TestExplorerSearchesSlowRegistry(t *testing.T) {
 			return
 		}
 		select {
-		case <-time.After(silence.HedgeDelay + 100*time.Millisecond):
+		case <-time.After(stall.HedgeDelay + 100*time.Millisecond):
 			writeJSON(w, wire.OrganisationPage{Organisations: []wire.Record{{ID: r.Vault, Head: r.Head(r.Vault).Name}}})
 		case <-request.Context().Done():
 		}

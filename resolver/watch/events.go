@@ -6,7 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // This file decides which lines a Watch writes. With Env.Table, a consumer can keep a table from them alone. Each run sends all
@@ -14,13 +14,13 @@ import (
 
 // Event is a line of the output. Its JSON form leaves out the answer.
 type Event struct {
-	Kind    EventKind        `json:"event"`
-	Time    wire.Time        `json:"time"`
-	ID      registry.ID      `json:"-"`
-	Fresh   *bool            `json:"fresh,omitzero"`    // of Result and Freshness
-	Until   wire.Time        `json:"until,omitzero"`    // of Heartbeat
-	Changes []changes.Change `json:"changes,omitempty"` // of Result, since the answer in the state file
-	Source  any              `json:"-"`                 // of Result: Answer.Source
+	Kind    EventKind           `json:"event"`
+	Time    wire.Time           `json:"time"`
+	ID      registry.ID         `json:"-"`
+	Fresh   *bool               `json:"fresh,omitzero"`    // of Result and Freshness
+	Until   wire.Time           `json:"until,omitzero"`    // of Heartbeat
+	Changes []recorddiff.Change `json:"changes,omitempty"` // of Result, since the answer in the state file
+	Source  any                 `json:"-"`                 // of Result: Answer.Source
 }
 
 // EventKind says what an Event means for a table.
@@ -54,7 +54,7 @@ func (w *Watch) tellTable(e Event) error {
 }
 
 // tellResult reports an answer that has changes, or that the table lacks.
-func (w *Watch) tellResult(r *row, found Answer, changed []changes.Change) error {
+func (w *Watch) tellResult(r *row, found Answer, changed []recorddiff.Change) error {
 	isNews := changed != nil
 	if w.env.Table {
 		digest := digestOf(found)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // This file looks rows up in batches, reports their changes, and then stores their answers.
@@ -51,7 +51,7 @@ type job struct {
 	priority priority
 	rows     []*row
 	began    time.Time
-	shared   map[registry.ID]changes.Facts
+	shared   map[registry.ID]recorddiff.Facts
 	changed  map[string]bool // what the feed has listed since the job's cursor
 
 	// The job's goroutine sets these.
@@ -119,10 +119,10 @@ func (w *Watch) finish(j *job) error {
 
 	var rows []*row
 	var answers []Answer
-	var seen []changes.Seen
+	var seen []recorddiff.Seen
 	for i, r := range j.rows {
 		r.busy = false
-		var facts changes.Facts
+		var facts recorddiff.Facts
 		facts, r.failure = j.outcome(i)
 		if facts == nil {
 			if j.priority != inRound { // the feed has put its last result in doubt
@@ -134,11 +134,11 @@ func (w *Watch) finish(j *job) error {
 		r.track(j.answers[i], j.began)
 		rows = append(rows, r)
 		answers = append(answers, j.answers[i])
-		seen = append(seen, changes.Seen{ID: r.ID, Facts: facts, Shared: j.shared[r.ID]})
+		seen = append(seen, recorddiff.Seen{ID: r.ID, Facts: facts, Shared: j.shared[r.ID]})
 	}
 	markChanged(j.rows, j.changed) // the feed has gone on meanwhile, and did not know their new tokens
 
-	err := w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
+	err := w.store.Update(seen, func(i int, isFirst bool, changed []recorddiff.Change) error {
 		if isFirst {
 			w.rounds.first[cmp.Or(answers[i].Status, seen[i].Facts.Status())]++
 		}
@@ -151,17 +151,17 @@ func (w *Watch) finish(j *job) error {
 }
 
 // outcome returns the facts of the job's row i, or else why it has none. A row of an untrusted country has both.
-func (j *job) outcome(i int) (changes.Facts, *failure) {
+func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
 	if i >= len(j.answers) { // the refusal of a whole request says nothing of a record
 		return nil, &failure{outage{registry.Unavailable, cause.Of(j.err)}, j.err.Error()}
 	}
 
-	var facts changes.Facts
+	var facts recorddiff.Facts
 	refusal := j.answers[i].Refusal
 	if refusal != nil {
-		facts = changes.Refused(refusal)
+		facts = recorddiff.Refused(refusal)
 	} else {
-		facts = changes.Of(j.answers[i].Record)
+		facts = recorddiff.Of(j.answers[i].Record)
 		refusal = &registry.Error{Kind: registry.Stale, Detail: "the resolver cannot reach its country"}
 	}
 

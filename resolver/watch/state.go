@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/text"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:
 //
 //	HASH.db          a list in files, named after their paths; from earlier releases, also a list without a name
 //	unnamed/HASH.db  a list without a name, such as a pipe, named after its identifiers
-//	shared-HASH.db   the newest answers of those lists: see changes.Shared
+//	shared-HASH.db   the newest answers of those lists: see recorddiff.Shared
 
 // State says where the last answers are kept.
 type State struct {
@@ -49,7 +49,7 @@ func (w *Watch) openStore(state State) (err error) {
 	} else if !exists(path) && w.shared != "" {
 		w.env.Say("no earlier answers of this list were found, so this run starts afresh")
 	}
-	if w.store, err = changes.Open(path); err != nil {
+	if w.store, err = recorddiff.Open(path); err != nil {
 		return err
 	}
 	w.env.Say("watching %s; the last answers are in %s", text.Counted(len(w.list.rows), "identifier", "identifiers"), path)
@@ -63,7 +63,7 @@ func (w *Watch) openStore(state State) (err error) {
 }
 
 // defaultState returns the files for a list without --state.
-func (w *Watch) defaultState(state State) (own string, shared changes.Shared) {
+func (w *Watch) defaultState(state State) (own string, shared recorddiff.Shared) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
 	fmt.Fprintln(hash, state.Unverified)
@@ -80,7 +80,7 @@ func (w *Watch) defaultState(state State) (own string, shared changes.Shared) {
 	if !exists(own) {
 		own = filepath.Join(dir, "unnamed", name)
 	}
-	return own, changes.Shared(filepath.Join(dir, sharedName(state)))
+	return own, recorddiff.Shared(filepath.Join(dir, sharedName(state)))
 }
 
 // sharedName is made of what stays the same when a job's identifiers change. So a look at one typed identifier does not take
@@ -107,7 +107,7 @@ func removeUnused(dir string, before time.Time) {
 		}
 
 		path := filepath.Join(dir, entry.Name())
-		if store, err := changes.Open(path); err == nil { // otherwise a running command has it, or it is not ours
+		if store, err := recorddiff.Open(path); err == nil { // otherwise a running command has it, or it is not ours
 			_ = store.Close()
 			_ = os.Remove(path)
 		}

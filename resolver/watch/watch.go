@@ -12,7 +12,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // Env is what a Watch needs from its caller.
@@ -41,8 +41,8 @@ type Env struct {
 // Watch reports the changes of the answers for a list. Only the goroutine of Run or Once uses its fields.
 type Watch struct {
 	env    Env
-	store  *changes.Store
-	shared changes.Shared // only for a list without a name
+	store  *recorddiff.Store
+	shared recorddiff.Shared // only for a list without a name
 
 	list   watchedList
 	rounds rounds

@@ -12,8 +12,8 @@ func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
 	for _, root := range []string{
-		"internal/service",
-		"cmd/dcann/internal/commands/watchercmd",
+		"internal/httpservice",
+		"cmd/dcann/internal/commands/cosignercmd",
 		"cmd/dcann/internal/commands/zonecmd",
 		"cmd/dcann/internal/apps/gatecmd",
 	} {

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -150,7 +150,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 // until that has come back or ctx is done. The errors are those of Finish, and the cause of ctx.
 func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
-	listener, err := service.ListenTCP("127.0.0.1:0")
+	listener, err := httpservice.ListenTCP("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}

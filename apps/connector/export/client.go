@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/apps/connector/api"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -33,7 +33,7 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+r.Secret)
-	answer, err := silence.Idle{Next: r.Transport, Limit: stallLimit, Stalled: silence.Error(stallLimit)}.RoundTrip(request)
+	answer, err := stall.Idle{Next: r.Transport, Limit: stallLimit, Stalled: stall.Error(stallLimit)}.RoundTrip(request)
 	if err != nil {
 		return nil, r.gone(err)
 	}

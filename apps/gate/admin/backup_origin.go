@@ -6,7 +6,7 @@ import (
 
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/durable"
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // originFile is the path at which a gate records its timeline, for backups of its journal while it is stopped. The journal's ID
@@ -39,7 +39,7 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	if err := durable.Replace(string(f), text, 0o600); err != nil {
 		return err
 	}
-	owner.Give(string(f))
+	fileowner.Give(string(f))
 	return nil
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/gate"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -125,14 +125,14 @@ func answer(do func(*http.Request, Call, http.ResponseWriter) error) http.Handle
 				"the gate does not understand this call: use the same version of dcann as the gate: %v", err)
 		}
 		arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON
-		service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 
 		w.Header().Set("Trailer", adminrpc.TrailerError)
 		err := do(r, c, w)
 		if reason := grant.ReasonOf(err); reason != "" {
-			service.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
+			httpservice.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
 		} else if err != nil && c.Passport != "" {
-			service.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.Alias(c.Passport))))
+			httpservice.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.Alias(c.Passport))))
 		}
 		return err
 	})

@@ -29,7 +29,7 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/retry"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // DefaultTimeout is the default of Options.Timeout.
@@ -217,7 +217,7 @@ func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error)
 		r.header["Idempotency-Key"] = nil
 	}
 
-	transport := silence.Idle{Next: v.options.Transport, Limit: v.options.Timeout, Stalled: ErrTimeout}
+	transport := stall.Idle{Next: v.options.Transport, Limit: v.options.Timeout, Stalled: ErrTimeout}
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(body.end(), err))

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/adminrpc"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -148,7 +148,7 @@ func TestMistypedQuestions(t *testing.T) {
 func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")
-	s := &httptest.Server{Listener: rogue.Must(service.ListenAdmin(admin)),
+	s := &httptest.Server{Listener: rogue.Must(httpservice.ListenAdmin(admin)),
 		Config: &http.Server{Handler: adminrpc.Handle(func(*http.Request) (any, error) { return answer, nil })}}
 	s.Start()
 	defer s.Close()

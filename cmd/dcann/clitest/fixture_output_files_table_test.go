@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // writer is a command line that writes the file $out, or files in the directory $dir. writerFixture has the other variables.
@@ -54,15 +54,15 @@ func keepsLines(_ *writerFixture, was, now string) bool {
 
 // keepsAnswer reports whether the state file of dcann watch still knows Alice's passport.
 func keepsAnswer(f *writerFixture, _, now string) bool {
-	state, err := changes.Open(f.alice.writeFile("state", now))
+	state, err := recorddiff.Open(f.alice.writeFile("state", now))
 	if err != nil {
 		return false
 	}
 	defer state.Close()
 
 	known := true
-	seen := []changes.Seen{{ID: registry.ID(f.vars["alice"]), Facts: changes.Facts{}}}
-	err = state.Update(seen, func(_ int, first bool, _ []changes.Change) error {
+	seen := []recorddiff.Seen{{ID: registry.ID(f.vars["alice"]), Facts: recorddiff.Facts{}}}
+	err = state.Update(seen, func(_ int, first bool, _ []recorddiff.Change) error {
 		known = !first
 		return nil
 	})

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/node"
@@ -132,7 +132,7 @@ func (f *writerFixture) proxy(name, network, address string) string {
 	if network == "tcp" {
 		own = freeAddress(f.t)
 	}
-	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), network, own)
+	l, err := httpservice.Listen(new(net.ListenConfig), f.t.Context(), network, own)
 	f.check(err)
 
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {

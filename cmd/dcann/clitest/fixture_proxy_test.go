@@ -17,9 +17,9 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/apps/gate"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry"
@@ -94,7 +94,7 @@ func (f *proxyFixture) startGate(name string, flags ...string) *proxiedGate {
 		"--min-free", "1MiB", "--admin", "unix:" + socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1"},
 		flags...)...)
 
-	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
+	l, err := httpservice.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
 	f.check(err)
 	s := unstartedServer(f.proxy.Handler(forwardTo("unix", socket)))
 	s.Listener.Close()

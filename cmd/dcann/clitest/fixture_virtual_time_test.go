@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/clock"
@@ -72,7 +72,7 @@ func newTLSServer(h http.Handler) *httptest.Server {
 }
 
 func unstartedServer(h http.Handler) *httptest.Server {
-	l, err := service.ListenTCP("127.0.0.1:0")
+	l, err := httpservice.ListenTCP("127.0.0.1:0")
 	if err != nil {
 		panic(err)
 	}

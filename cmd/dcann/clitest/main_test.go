@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/service"
 )
 
 // A test file is named for its audience, and what several files share is in a fixture file (see cmd/README.md). Most tests run
@@ -47,7 +47,7 @@ func prepareTests() {
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
 	outbound.Dial = inMemory.dial
-	service.Listen = inMemory.listen
+	httpservice.Listen = inMemory.listen
 	skipDNSInVirtualTime()
 	settings.SetDefaultLog = func(*slog.Logger) {}
 	nodeconfig.Clock = steadyClocks{}

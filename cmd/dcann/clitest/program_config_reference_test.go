@@ -18,7 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 )
 
@@ -104,7 +104,7 @@ var wellTagged = regexp.MustCompile(
 // flagOf returns the name of the flag for a field of node.Config, or "" if the field is hidden by another of its name.
 func flagOf(name string) string {
 	config := reflect.ValueOf(new(node.Config))
-	for _, f := range setting.Fields(config.Interface()) {
+	for _, f := range settingtag.Fields(config.Interface()) {
 		if field := config.Elem().FieldByName(name); field.IsValid() && field.Addr().Equal(f.Value.Addr()) {
 			return f.Name
 		}

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 	resolverserver "github.com/dcann/dcann/resolver/server"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 // Strands and records are copied, encoded and compared by hand in many places, and the compiler checks none of them. This test
@@ -114,8 +114,8 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 		return len(inv.Would(registry.Content{Act: registry.Update, Record: &r})) > 0
 	})
 
-	facts := func(r registry.Record) changes.Facts {
-		return changes.Of(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
+	facts := func(r registry.Record) recorddiff.Facts {
+		return recorddiff.Of(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
 			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
 	record.expectNoticed(t, "changes.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
@@ -173,9 +173,9 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 	})
 
 	answer := f.record(f.node, id)
-	facts := changes.Of(withStrand(answer, strand.value))
+	facts := recorddiff.Of(withStrand(answer, strand.value))
 	strand.expectNoticed(t, "changes.Of", func(s registry.Strand) bool {
-		return !maps.Equal(changes.Of(withStrand(answer, s)), facts)
+		return !maps.Equal(recorddiff.Of(withStrand(answer, s)), facts)
 	}, ".Visibility") // it sees only public strands
 
 	// The registry's answer to the holder contradicts the disclosure in one field.

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 )
 
 // guardFixture has a user with the records and files that guardLines name.
@@ -95,7 +95,7 @@ func callingServer(args []string, address, socket string) []string {
 
 // listenSilently takes connections, and never answers.
 func listenSilently(t *testing.T, network, address string) {
-	l, err := service.Listen(new(net.ListenConfig), t.Context(), network, address)
+	l, err := httpservice.Listen(new(net.ListenConfig), t.Context(), network, address)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,8 +42,8 @@ var commandLibraries = []string{
 // directWritersInLibraries is directWriters for commandLibraries.
 var directWritersInLibraries = map[string]string{
 	"the program chooses the names": "apps/demo/ apps/gate/admin/backup_origin.go federation/cosigner/checks.go " +
-		"internal/server/first_start.go node/accreditation/desk/desk.go node/accreditation/desk/notes.go " +
-		"resolver/watch/state.go resolver/watch/changes/store.go",
+		"internal/server/first_start.go node/accreditation/clerkpage/desk.go node/accreditation/clerkpage/notes.go " +
+		"resolver/watch/state.go resolver/watch/recorddiff/store.go",
 	"it writes a declared target":        "internal/server/ready_file.go",
 	"it fills a cluster's own directory": "node/provision/files.go",
 	"it edits a file that it has parsed": "node/provision/voters.go",

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/admin"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
@@ -224,7 +224,7 @@ func TestInviteResumesAfterInterruption(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}))
 		proxy.Listener.Close()
-		proxy.Listener = rogue.Must(service.Listen(new(net.ListenConfig), t.Context(), "unix", p.file("proxy")))
+		proxy.Listener = rogue.Must(httpservice.Listen(new(net.ListenConfig), t.Context(), "unix", p.file("proxy")))
 		proxy.Start()
 		defer proxy.Close()
 

@@ -21,7 +21,7 @@ import (
 
 	swagger "github.com/swaggest/swgui/v5/static"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
@@ -131,13 +131,13 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) error {
 
 	body := c.plain
 	etag := fmt.Sprintf("%x", c.digest[:16])
-	if c.gzipped != nil && service.AcceptsGzip(r) {
+	if c.gzipped != nil && httpservice.AcceptsGzip(r) {
 		body = c.gzipped
 		etag += "-gzip"
 		h.Set("Content-Encoding", "gzip")
 	}
 
 	h.Set("Etag", strconv.Quote(etag))
-	http.ServeContent(service.NoStoreForErrors(w), r, "", time.Time{}, bytes.NewReader(body))
+	http.ServeContent(httpservice.NoStoreForErrors(w), r, "", time.Time{}, bytes.NewReader(body))
 	return nil
 }

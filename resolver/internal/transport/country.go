@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // Country is the transport state of one registry. It is safe for concurrent use.
@@ -51,11 +51,11 @@ func (c *Country) Hedges() (hedges, attempts uint64) { return c.hedges.hedges(),
 
 // UntilSilence returns a context that ends when none of these nodes has sent anything for limit.
 func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
-	all := make([]*silence.Activity, len(urls))
+	all := make([]*stall.Activity, len(urls))
 	for i, url := range urls {
 		all[i] = &c.Node(url).activity
 	}
-	return silence.WithTimeout(ctx, limit, all...)
+	return stall.WithTimeout(ctx, limit, all...)
 }
 
 // ProbeSilence reports whether the breaker's probe is running. If so, it also returns how long these nodes have been

@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // httpCall sends a request once, reads the whole response, and records its progress.
 type httpCall struct {
 	sender   Sender
-	activity *silence.Activity // shared by all transfers of the exchange
+	activity *stall.Activity // shared by all transfers of the exchange
 	isHedge  bool
 	sent     time.Time
 	cancel   context.CancelFunc

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
@@ -22,9 +22,9 @@ type idleState struct {
 // withIdleTimeout returns the context of one request. It ends after the node and the request have been silent for at least
 // least. The limit follows the node's response times. After a timeout those are unknown, so one request at a time gets the
 // longest limit, and the others still fail early.
-func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *silence.Activity) (_ context.Context, stop func()) {
+func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
-	ctx, stopTimer := silence.WithTimeout(ctx, limit, request, &n.activity)
+	ctx, stopTimer := stall.WithTimeout(ctx, limit, request, &n.activity)
 
 	return ctx, func() {
 		stopTimer()
@@ -34,7 +34,7 @@ func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request
 		if measures {
 			n.idle.measuring = false
 		}
-		if silence.Is(context.Cause(ctx)) {
+		if stall.Is(context.Cause(ctx)) {
 			n.idle.lastTimeout = time.Now()
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // The bounds on how long a request may make no progress before it counts as stalled.
@@ -31,7 +31,7 @@ const (
 // Node is the state of one URL, which may be a load balancer in front of several machines.
 type Node struct {
 	country  *Country
-	activity silence.Activity
+	activity stall.Activity
 
 	mu         sync.Mutex
 	all        flow

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // Outcome is the caller's classification of an attempt at one node.
@@ -44,7 +44,7 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 		return outcomes[i] != Failed
 	}
 
-	winner = silence.HedgeIf(ctx, len(urls), first, try, mayHedge)
+	winner = stall.HedgeIf(ctx, len(urls), first, try, mayHedge)
 	wonByChance := winner >= 0 && c.Node(urls[first]).isSlow(Ordinary) // among slow nodes, a hedge often wins
 	hedges.settle(winner == first || wonByChance)
 	if winner >= 0 && outcomes[winner] == Succeeded {
@@ -66,7 +66,7 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 
 	silentSince := time.Now().Add(-silent)
 	overtakes := func(url string) bool { return c.Node(url).hasCompletedSince(silentSince) }
-	return silent >= silence.HedgeDelay && slices.ContainsFunc(urls, overtakes)
+	return silent >= stall.HedgeDelay && slices.ContainsFunc(urls, overtakes)
 }
 
 // Preferred returns the index of the node to try first.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 )
 
 // checkEvery is the polling interval for slow or waiting requests.
@@ -45,7 +45,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 		panic(result.panicked)
 	}
 
-	if cause := context.Cause(ctx); result.err != nil && silence.Is(cause) && outbound.Blame(result.err) == nil {
+	if cause := context.Cause(ctx); result.err != nil && stall.Is(cause) && outbound.Blame(result.err) == nil {
 		return nil, cause
 	}
 	return result.response, result.err
@@ -55,7 +55,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 type exchange struct {
 	sender   Sender
 	request  *http.Request
-	activity silence.Activity // progress of this request only, such as connection setup
+	activity stall.Activity // progress of this request only, such as connection setup
 	ended    chan *httpCall
 
 	original *httpCall

@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 )
@@ -57,7 +57,7 @@ const (
 // can close the passport or move a strand without telling this gate.
 type Departures struct {
 	Store   rows.Store
-	Parties *parties.Resolver
+	Parties *lookups.Resolver
 	Now     func() time.Time
 
 	unreachable sync.Map // country -> the time.Time at which its registry did not answer
@@ -90,7 +90,7 @@ func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id reg
 		if len(page) < rows.PageSize {
 			return nil
 		}
-		if err := passes.Pause(ctx); err != nil {
+		if err := storewalk.Pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Ac
 }
 
 // lookUp asks a registry up to three times, because it may have a low rate limit.
-func (d *Departures) lookUp(ctx context.Context, id registry.ID) *parties.Resolved {
+func (d *Departures) lookUp(ctx context.Context, id registry.ID) *lookups.Resolved {
 	for try := 1; ; try++ {
 		holder := d.Parties.FindInPass(ctx, id)
 		if !holder.Unreachable() || try == 3 {
@@ -144,7 +144,7 @@ func (d *Departures) lookUp(ctx context.Context, id registry.ID) *parties.Resolv
 
 // updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
 // their places. A change is dated to the record's last update.
-func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, now time.Time) error {
+func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, now time.Time) error {
 	at := holder.Updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now

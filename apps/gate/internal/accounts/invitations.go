@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -128,7 +128,7 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 		if after == "" {
 			return nil
 		}
-		if err := passes.Pause(ctx); err != nil {
+		if err := storewalk.Pause(ctx); err != nil {
 			return err
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 )
@@ -115,9 +115,9 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 
 // Pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
 // the month.
-func (m *Meter) Pass() passes.Pass {
-	due := func(ctx context.Context, _ passes.Row) (string, error) { return m.NewMonth(ctx) }
-	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
+func (m *Meter) Pass() storewalk.Pass {
+	due := func(ctx context.Context, _ storewalk.Row) (string, error) { return m.NewMonth(ctx) }
+	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
 }
 
 // NewMonth returns the current month, or "" if its pass has finished, or no proof has confirmed the month yet.
@@ -135,8 +135,8 @@ func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 }
 
 // Stages returns the work of the pass for a month.
-func (m *Meter) Stages(month string) []passes.Stage {
-	record := passes.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (m *Meter) Stages(month string) []storewalk.Stage {
+	record := storewalk.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
@@ -145,10 +145,10 @@ func (m *Meter) Stages(month string) []passes.Stage {
 		}
 		return m.Save(ctx)
 	})
-	finish := func(ctx context.Context, _ string, _ passes.StepFunc) error {
+	finish := func(ctx context.Context, _ string, _ storewalk.StepFunc) error {
 		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
 	}
-	return []passes.Stage{record, finish}
+	return []storewalk.Stage{record, finish}
 }
 
 // RecordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.

@@ -7,8 +7,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -102,7 +102,7 @@ func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
 
 // measure adds up the files of all customers.
 func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
-	addUp := passes.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	addUp := storewalk.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
@@ -113,7 +113,7 @@ func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error
 		return nil
 	})
 
-	err := passes.RunStages(ctx, []passes.Stage{addUp})
+	err := storewalk.RunStages(ctx, []storewalk.Stage{addUp})
 	return size, err
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/files"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/registry"
 )
@@ -39,7 +39,7 @@ const cleanupRest = time.Hour
 type erasureBatch map[string]Waiting
 
 // cleanupStage is a stage that works for a batch.
-type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error
+type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error
 
 func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	if queue == rows.PrefixErasedRows {
@@ -49,16 +49,16 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 }
 
 // Passes returns the searches of the store and of the file storage.
-func (c *Cleanup) Passes() []passes.Pass {
+func (c *Cleanup) Passes() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.Hold = c.Deleter.Hold
-	return []passes.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
+	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
 // pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
-func (c *Cleanup) pass(name, queue string) passes.Pass {
-	p := passes.Pass{Name: name, Poll: time.Minute}
-	p.Due = func(ctx context.Context, last passes.Row) (string, error) {
+func (c *Cleanup) pass(name, queue string) storewalk.Pass {
+	p := storewalk.Pass{Name: name, Poll: time.Minute}
+	p.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
 		if last.Items >= files.SmallStore && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
@@ -68,9 +68,9 @@ func (c *Cleanup) pass(name, queue string) passes.Pass {
 		return rows.RandomName(), nil
 	}
 
-	p.Stages = func(goal string) []passes.Stage {
+	p.Stages = func(goal string) []storewalk.Stage {
 		load := func(ctx context.Context) (erasureBatch, error) { return c.load(ctx, queue, goal) }
-		return append([]passes.Stage{c.tag(queue, goal)}, c.bind(queue, load)...)
+		return append([]storewalk.Stage{c.tag(queue, goal)}, c.bind(queue, load)...)
 	}
 	return p
 }
@@ -88,13 +88,13 @@ func (c *Cleanup) Finish(ctx context.Context, queue string) error {
 	if err != nil {
 		return err
 	}
-	return passes.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
+	return storewalk.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
 // bind returns the stages of a queue for the batch that load returns.
-func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []passes.Stage) {
+func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
-		stages = append(stages, func(ctx context.Context, after string, step passes.StepFunc) error {
+		stages = append(stages, func(ctx context.Context, after string, step storewalk.StepFunc) error {
 			batch, err := load(ctx)
 			if err != nil || len(batch) == 0 {
 				return err
@@ -105,8 +105,8 @@ func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, e
 	return stages
 }
 
-func (c *Cleanup) tag(queue, goal string) passes.Stage {
-	return passes.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
+	return storewalk.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
 				var w Waiting
@@ -132,7 +132,7 @@ func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, e
 	return batch, err
 }
 
-func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ passes.StepFunc) error {
+func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ storewalk.StepFunc) error {
 	if err := c.Store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (b erasureBatch) times() map[string]int64 {
 }
 
 // dropInvitations removes the invitations that the customers had redeemed.
-func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
@@ -175,11 +175,11 @@ func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after
 		}
 		return nil
 	}
-	return passes.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+	return storewalk.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
-func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
@@ -196,7 +196,7 @@ func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string
 		}
 		return c.Store.DeleteAll(ctx, keys)
 	}
-	return passes.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
+	return storewalk.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
@@ -213,7 +213,7 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	return false
 }
 
-func (c *Cleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+func (c *Cleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
 	if c.Wiper == nil {
 		return nil
 	}

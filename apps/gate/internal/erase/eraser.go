@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/files"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 	"github.com/dcann/dcann/registry"
@@ -20,8 +20,8 @@ import (
 // Eraser has the steps of an erase, and finishes an erase that has failed. gate.Customers takes the steps in their order.
 type Eraser struct {
 	Store    rows.Store
-	Parties  *parties.Resolver
-	Provider *parties.Provider
+	Parties  *lookups.Resolver
+	Provider *lookups.Provider
 	Grants   *grants.Set
 	Trash    *trash.Bin
 	Deleter  *files.Deleter

@@ -6,8 +6,8 @@ import (
 	"path"
 
 	"github.com/dcann/dcann/apps/gate/internal/files"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
 // This file has the stages of Cleanup that search the file storage.
@@ -36,7 +36,7 @@ func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.Origin
 }
 
 // findOrphans lists the file storage, and notes the names that may be an erased customer's.
-func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased, err := c.origins(ctx, batch)
 	if err != nil || erased.Empty() {
 		return err
@@ -58,7 +58,7 @@ func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after str
 }
 
 // deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
-func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
 		names = append(names, name)

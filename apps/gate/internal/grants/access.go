@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
@@ -27,8 +27,8 @@ import (
 type Checker struct {
 	Store    rows.Store
 	Guard    *rollback.Guard
-	Parties  *parties.Resolver
-	Provider *parties.Provider
+	Parties  *lookups.Resolver
+	Provider *lookups.Provider
 	Receipts *Receipts
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
@@ -93,7 +93,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 	// While a registry is unreachable, a read may rely on an older proof of a record. An append always needs a recent proof.
 	maxAge := ac.Outage
 	if action == grant.Append {
-		maxAge = parties.MaxProofAge
+		maxAge = lookups.MaxProofAge
 	}
 
 	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/internal/limit"
@@ -25,8 +25,8 @@ type Set struct {
 	Store     rows.Store
 	Exclusive bool // no other gate can have the store open
 	Guard     *rollback.Guard
-	Parties   *parties.Resolver
-	Provider  *parties.Provider
+	Parties   *lookups.Resolver
+	Provider  *lookups.Provider
 	Receipts  *Receipts
 	Now       func() time.Time
 	Log       *slog.Logger
@@ -40,7 +40,7 @@ type Limits struct {
 }
 
 // Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
-func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.Resolved,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
@@ -57,7 +57,7 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *parties.R
 		return "", false, err
 	}
 
-	var grantee *parties.Resolved
+	var grantee *lookups.Resolved
 	var presigned *grant.Receipt
 	if !known {
 		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
@@ -84,8 +84,8 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *parties.R
 }
 
 // checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
-func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
-	g *grant.Grant) (d grant.Deposit, grantee *parties.Resolved, _ error) {
+func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *lookups.Resolved,
+	g *grant.Grant) (d grant.Deposit, grantee *lookups.Resolved, _ error) {
 	now := gs.Now()
 	key, err := g.Verify(holder.Record)
 	switch {
@@ -110,13 +110,13 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *part
 
 	provider, _ := gs.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
-		Provider: provider.WithMaxAge(parties.MaxProofAge, now)}
+		Provider: provider.WithMaxAge(lookups.MaxProofAge, now)}
 
 	// check runs grant.Check for each place, with the grantee's record from resolve.
-	check := func(resolve func(context.Context, registry.ID) *parties.Resolved) error {
+	check := func(resolve func(context.Context, registry.ID) *lookups.Resolved) error {
 		if !g.Open() {
 			grantee = gs.Parties.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
-			f.Grantee = grantee.WithMaxAge(parties.MaxProofAge, now)
+			f.Grantee = grantee.WithMaxAge(lookups.MaxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
@@ -149,7 +149,7 @@ func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *Set) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
+func (gs *Set) grantedPlaces(ctx context.Context, holder *lookups.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
 			all = []rows.Place{t.AllPlaces(holder.ID)}
@@ -172,7 +172,7 @@ func (gs *Set) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *g
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *parties.Resolved) (string, error) {
+func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *lookups.Resolved) (string, error) {
 	name := string(g.Name)
 	a := t.Account(holder.ID)
 	l := gs.Limits

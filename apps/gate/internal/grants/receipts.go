@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage"
@@ -22,7 +22,7 @@ import (
 // In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
 type Receipts struct {
 	Store    rows.Store
-	Provider *parties.Provider
+	Provider *lookups.Provider
 	Now      func() time.Time
 	Guard    *rollback.Guard
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -131,12 +131,12 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 		return nil, err
 	}
 
-	switch err := parties.RequireProved(p.Party); {
+	switch err := lookups.RequireProved(p.Party); {
 	case p.Missing: // a node that has caught up proves its absence, as after the registry has lost it in a restore
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrSilentRegistry
-	case p.Unreachable() && p.Unproved != parties.ErrUnknownLog:
+	case p.Unreachable() && p.Unproved != lookups.ErrUnknownLog:
 		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Parties.WithCause(holder, err))
 	case err != nil:
 		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Parties.WithCause(holder, err))

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/passes"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -37,8 +37,8 @@ type oldGrant struct {
 }
 
 // Stages returns the walks that find and remove old grants.
-func (rt *Retention) Stages() []passes.Stage {
-	stages := []passes.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
+func (rt *Retention) Stages() []storewalk.Stage {
+	stages := []storewalk.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
 	}
@@ -67,10 +67,10 @@ func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 
 // dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
 func (rt *Retention) dropOld(prefix string,
-	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
-	return func(ctx context.Context, done string, step passes.StepFunc) error {
+	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) storewalk.Stage {
+	return func(ctx context.Context, done string, step storewalk.StepFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := passes.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		collect := storewalk.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {

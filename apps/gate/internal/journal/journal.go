@@ -18,7 +18,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/internal/durable"
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // File is one gate's append-only file of revocations, deletions and blocks (see Entry). It is kept apart from the
@@ -49,7 +49,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the revocation journal: %w", owner.Explain(path, err))
+		return nil, fmt.Errorf("cannot open the revocation journal: %w", fileowner.Explain(path, err))
 	}
 	id, err := ReadHeader(bufio.NewReader(f))
 	if err != nil {
@@ -57,7 +57,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	}
 
 	// Gates of all releases lock this file, and not the journal itself.
-	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
+	lock := flock.New(path+".lock", flock.SetFlag(fileowner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
 	} else if !locked {
@@ -67,8 +67,8 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	}
 
 	// If root runs this, hand the files to the owner of their directory.
-	owner.Give(path)
-	owner.Give(lock.Path())
+	fileowner.Give(path)
+	fileowner.Give(lock.Path())
 	return &File{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 

@@ -11,12 +11,12 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/erase"
 	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/folders"
 	"github.com/dcann/dcann/apps/gate/internal/grants"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
-	"github.com/dcann/dcann/apps/gate/internal/passes"
-	"github.com/dcann/dcann/apps/gate/internal/places"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -31,10 +31,10 @@ type Sweeper struct {
 	Store     rows.Store
 	Deleter   *files.Deleter
 	Journal   *journal.File
-	Provider  *parties.Provider
+	Provider  *lookups.Provider
 	Grants    *grants.Set
 	Trash     *trash.Bin
-	Places    *places.Set
+	Places    *folders.Set
 	Eraser    *erase.Eraser
 	Meter     *accounts.Meter
 	Cleanup   *erase.Cleanup
@@ -53,7 +53,7 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 
 	month, err := m.Meter.NewMonth(ctx)
 	if month != "" {
-		err = passes.RunStages(ctx, m.Meter.Stages(month))
+		err = storewalk.RunStages(ctx, m.Meter.Stages(month))
 	}
 
 	failures := []error{err}
@@ -63,14 +63,14 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 	}
 	failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedRows))
 	failures = append(failures, m.DropAssertions(ctx))
-	failures = append(failures, passes.RunStages(ctx, m.expiryStages()))
+	failures = append(failures, storewalk.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
 }
 
 // Passes returns the maintenance that walks a whole store.
-func (m *Sweeper) Passes() []passes.Pass {
-	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
-	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
+func (m *Sweeper) Passes() []storewalk.Pass {
+	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
+	expiry.Due = func(_ context.Context, last storewalk.Row) (string, error) {
 		now := m.Provider.EarliestNow()
 		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.AtOnce) {
 			return today, nil
@@ -80,13 +80,13 @@ func (m *Sweeper) Passes() []passes.Pass {
 	return append(m.Cleanup.Passes(), m.Meter.Pass(), expiry)
 }
 
-func (m *Sweeper) expiryStages() []passes.Stage {
-	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
+func (m *Sweeper) expiryStages() []storewalk.Stage {
+	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
 }
 
 // DropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
 func (m *Sweeper) DropAssertions(ctx context.Context) error {
-	return passes.RunStages(ctx, []passes.Stage{m.dropExpired(rows.PrefixAssertion)})
+	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
 // RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
@@ -285,8 +285,8 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waitin
 }
 
 // dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
-func (m *Sweeper) dropExpired(prefix string) passes.Stage {
-	return passes.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
+	return storewalk.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
 		cutoff := m.Provider.EarliestNow().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {

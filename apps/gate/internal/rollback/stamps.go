@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage"
 	"github.com/dcann/dcann/internal/durable"
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in
@@ -58,7 +58,7 @@ func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	owner.Give(path) // when run as root, hand the file to the directory's owner
+	fileowner.Give(path) // when run as root, hand the file to the directory's owner
 	return errors.Join(s.save(), s.file.Sync(), durable.SyncDir(filepath.Dir(path)))
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/grants"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
@@ -35,7 +35,7 @@ type Caller struct {
 
 // Client is a holder or a grantee with a valid token.
 type Client struct {
-	*parties.Resolved // its registry record
+	*lookups.Resolved // its registry record
 	Token             Bearer
 	Account           rows.Account
 	Holder            bool // false for a grantee
@@ -46,7 +46,7 @@ type Freshness int
 
 const (
 	LastProof   Freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys (a day) old
-	RecentProof                  // for a holder's own data: a proof of at most parties.MaxProofAge
+	RecentProof                  // for a holder's own data: a proof of at most lookups.MaxProofAge
 	NewProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
 )
 
@@ -120,8 +120,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 		who.Resolved = tk.Parties.GetAtLeast(ctx, b.client, who.Account)
 	}
 
-	keys := who.WithMaxAge(parties.MaxProofAge, tk.Now())
-	err = parties.RequireProved(keys)
+	keys := who.WithMaxAge(lookups.MaxProofAge, tk.Now())
+	err = lookups.RequireProved(keys)
 	if need == LastProof {
 		keys, err = lastKeys(who.Resolved, who.Account, tk.Now())
 	}
@@ -146,9 +146,9 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 
 // lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
 // the account if this gate's own record is unproved or older.
-func lastKeys(p *parties.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
+func lastKeys(p *lookups.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.WithMaxAge(KeepKeys, now)
-	err := parties.RequireProved(keys)
+	err := lookups.RequireProved(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
 	if storedIsRecent && (err != nil || p.OlderThan(a)) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/apps/storage/boltdb"
@@ -38,7 +38,7 @@ func FuzzBearer(f *testing.F) {
 	}
 	f.Cleanup(func() { guard.CloseFiles() })
 
-	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now}}
+	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(lookups.Provider), Now: now}}
 	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
 		t.Put(rows.KeyGate, row)
 		return nil

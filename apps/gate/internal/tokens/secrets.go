@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -30,7 +30,7 @@ const (
 type Secrets struct {
 	Store    rows.Store
 	Guard    *rollback.Guard
-	Provider *parties.Provider
+	Provider *lookups.Provider
 	Now      func() time.Time
 
 	cached atomic.Pointer[cachedSecrets]

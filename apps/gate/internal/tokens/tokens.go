@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/apps/gate/internal/grants"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/internal/limit"
@@ -25,7 +25,7 @@ import (
 // record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
 type Service struct {
 	Store   rows.Store
-	Parties *parties.Resolver
+	Parties *lookups.Resolver
 	Access  *grants.Checker
 	Now     func() time.Time
 	Secrets *Secrets
@@ -168,13 +168,13 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
 	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
 	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
-	verify := func(p *parties.Resolved) (jws.Multikey, error) {
+	verify := func(p *lookups.Resolved) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := parties.RequireProved(p.WithMaxAge(KeepKeys, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProved(p.WithMaxAge(KeepKeys, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -219,9 +219,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := Bearer{Scope: scope}.Grant()
 	switch {
-	case isGrant && errors.Is(err, parties.ErrUnknownLog):
-		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter,
-			Detail: parties.ErrUnknownLog.Detail}
+	case isGrant && errors.Is(err, lookups.ErrUnknownLog):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: lookups.ErrUnknownLog.RetryAfter,
+			Detail: lookups.ErrUnknownLog.Detail}
 	case isGrant && vault.Temporary(err):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dcann/dcann/apps/gate/internal/accounts"
 	"github.com/dcann/dcann/apps/gate/internal/journal"
-	"github.com/dcann/dcann/apps/gate/internal/parties"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
 	"github.com/dcann/dcann/apps/gate/internal/rollback"
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 	"github.com/dcann/dcann/registry"
@@ -29,7 +29,7 @@ type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
 
-	Provider *parties.Provider // has the registry's time; nil in a replay, which calls no Purge
+	Provider *lookups.Provider // has the registry's time; nil in a replay, which calls no Purge
 
 	ByInvitation bool // a new customer needs an invitation from the provider
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -79,7 +79,7 @@ func Begin(s *program.Session, c *cobra.Command) error {
 	}
 	if s.Wallet == "" {
 		// Another user's HOME, as in a container or under sudo, counts as none.
-		if dir := wallet.DefaultDir(func(name string) string { return s.Env[name] }); owner.CanUse(string(dir)) {
+		if dir := wallet.DefaultDir(func(name string) string { return s.Env[name] }); fileowner.CanUse(string(dir)) {
 			s.Wallet = dir
 		}
 	}

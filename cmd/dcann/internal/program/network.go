@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
-	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -28,8 +28,8 @@ type Network struct {
 	refused atomic.Bool
 
 	mu      sync.Mutex
-	shared  *sharedTransports    // nil before the first use
-	windows *retrywindow.Windows // the same
+	shared  *sharedTransports  // nil before the first use
+	windows *listretry.Windows // the same
 
 	life       context.Context // of the work that Go starts
 	end        context.CancelFunc

@@ -8,8 +8,8 @@ import (
 
 	"code.dny.dev/ssrf"
 
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/retry"
-	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
@@ -26,11 +26,11 @@ func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
 }
 
 // outages returns the outages that all transports of this run have met, so that each is waited for once.
-func (n *Network) outages() *retrywindow.Windows {
+func (n *Network) outages() *listretry.Windows {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.windows == nil {
-		n.windows = retrywindow.New(n.session.Retry)
+		n.windows = listretry.New(n.session.Retry)
 	}
 	return n.windows
 }
@@ -42,7 +42,7 @@ func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy 
 
 type retrying struct {
 	next    http.RoundTripper
-	outages *retrywindow.Windows
+	outages *listretry.Windows
 }
 
 func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {

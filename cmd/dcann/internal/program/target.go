@@ -13,10 +13,10 @@ import (
 
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/outfile"
-	"github.com/dcann/dcann/internal/owner"
 )
 
 // Target is the kind of an output path. It decides what may be replaced there, and what - means. A command declares its
@@ -96,7 +96,7 @@ func (t Target) Check(path string) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w, so it may not be an earlier %s: it belongs to %s. Change its owner, or delete it",
-			err, t, owner.Name(owner.Of(info)))
+			err, t, fileowner.Name(fileowner.Of(info)))
 	case err != nil:
 		return err
 	case t != Edited && t.recognises(start):

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 )
 
 // Bind adds a flag for each setting of the struct that settings points to, or only for the named ones.
 func Bind(flags *pflag.FlagSet, settings any, only ...string) {
-	for _, field := range setting.Fields(settings) {
+	for _, field := range settingtag.Fields(settings) {
 		if only == nil || slices.Contains(only, field.Name) {
 			BindField(flags, field)
 		}
@@ -23,7 +23,7 @@ func Bind(flags *pflag.FlagSet, settings any, only ...string) {
 }
 
 // BindField sets a field to its default, and adds its flag. A field without help gets none.
-func BindField(flags *pflag.FlagSet, field setting.Field) {
+func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 	field.ApplyDefault()
 	name, help := field.Name, field.Tag.Get("help")
 	if help == "" {

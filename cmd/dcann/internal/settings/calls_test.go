@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/adminrpc"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
@@ -19,7 +19,7 @@ import (
 func TestOperatorsCallsAreLogged(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	operator := adminrpc.Client{Server: "attestor", Address: "unix:" + filepath.Join(dir, "s")}
-	l, err := service.ListenAdmin(operator.Address)
+	l, err := httpservice.ListenAdmin(operator.Address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,9 +29,9 @@ func TestOperatorsCallsAreLogged(t *testing.T) {
 	served := make(chan error)
 	handler := adminrpc.Handle(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
 	log := slog.New(slog.NewTextHandler(&lines, nil))
-	socket := service.HTTPServer(handler, log)
-	service.LogCalls(socket, log)
-	go func() { served <- service.ServeUntil(ctx, socket, l, 0, log) }()
+	socket := httpservice.HTTPServer(handler, log)
+	httpservice.LogCalls(socket, log)
+	go func() { served <- httpservice.ServeUntil(ctx, socket, l, 0, log) }()
 
 	refusal := operator.Call(ctx, http.MethodPost, "/release?who=alice", nil, nil)
 	stop()

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/service"
 )
 
 // Warning is a finding of dcann config check that does not make the file wrong.
@@ -145,7 +145,7 @@ func checkCertificate(cert, key string, now time.Time) error {
 	if cert == "" {
 		return nil
 	}
-	c, err := service.OpenCertificate(cert, key)
+	c, err := httpservice.OpenCertificate(cert, key)
 	if err != nil {
 		return err
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -60,7 +60,7 @@ func (o *Organisation) check(s *Settings) error {
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
 		return errtag.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
-	if err := setting.Validate(o.Registries); err != nil {
+	if err := settingtag.Validate(o.Registries); err != nil {
 		return errtag.Usage(err)
 	}
 	return s.checkSocket()
@@ -94,7 +94,7 @@ func (s *Settings) loadOrganisation() []error {
 // SocketPath returns the path of the operator's socket, or "" if there is none.
 func (s *Settings) SocketPath() string {
 	switch {
-	case s.kind.Organisation == "" || s.Org.admin == service.AdminOff:
+	case s.kind.Organisation == "" || s.Org.admin == httpservice.AdminOff:
 		return ""
 	case s.Org.admin == "":
 		return filepath.Join(s.Service.Data, socketFile)
@@ -108,11 +108,11 @@ func (s *Settings) checkSocket() error {
 	path, unix := strings.CutPrefix(admin, "unix:")
 	namesSocket := unix && path != ""
 	switch {
-	case admin != "" && admin != service.AdminOff && !namesSocket:
+	case admin != "" && admin != httpservice.AdminOff && !namesSocket:
 		return errtag.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
-	case len(s.SocketPath()) > service.MaxSocketPath:
+	case len(s.SocketPath()) > httpservice.MaxSocketPath:
 		return errtag.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
-			s.SocketPath(), service.MaxSocketPath)
+			s.SocketPath(), httpservice.MaxSocketPath)
 	}
 	return nil
 }

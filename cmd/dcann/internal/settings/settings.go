@@ -9,9 +9,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 )
 
 // Settings are the flags of a server: the common ones and its role's.
@@ -22,7 +22,7 @@ type Settings struct {
 	Role    Reader   // a Role or a Standalone
 
 	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
-	Service service.Config
+	Service httpservice.Config
 
 	Common  Flags
 	Backups BackupSettings // zero without Kind.Backups
@@ -164,22 +164,22 @@ func (s *Settings) read() (err error) {
 		return err
 	}
 
-	if err := cmp.Or(setting.Validate(s), setting.Validate(s.Service), s.Role.Check(s)); err != nil {
+	if err := cmp.Or(settingtag.Validate(s), settingtag.Validate(s.Service), s.Role.Check(s)); err != nil {
 		return errtag.Usage(err)
 	}
-	return program.ConfigError(service.CheckAddresses(s.addresses()...))
+	return program.ConfigError(httpservice.CheckAddresses(s.addresses()...))
 }
 
 // IsAddress marks a setting of a Role whose value is a further address to listen at.
 const IsAddress = "dcann_address"
 
 // addresses returns the settings that say where the server listens.
-func (s *Settings) addresses() []service.Address {
+func (s *Settings) addresses() []httpservice.Address {
 	public, _ := s.kind.addressNames()
-	all := []service.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
+	all := []httpservice.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
 	s.Flags.VisitAll(func(f *pflag.Flag) {
 		if _, listens := f.Annotations[IsAddress]; listens {
-			all = append(all, service.Address{Setting: f.Name, Value: f.Value.String()})
+			all = append(all, httpservice.Address{Setting: f.Name, Value: f.Value.String()})
 		}
 	})
 	return all

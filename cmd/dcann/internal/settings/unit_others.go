@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/owner"
+	"github.com/dcann/dcann/internal/fileowner"
 )
 
 // nodeUnit is the name of the node's unit and of its user.
@@ -21,7 +21,7 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 // defaultUser returns the user of the unit's name. A server whose data belongs to the node's user stays with that user, since it
 // would not start as another.
 func (u Unit) defaultUser() string {
-	if info, err := os.Stat(u.Data); err == nil && owner.Name(owner.Of(info)) == nodeUnit {
+	if info, err := os.Stat(u.Data); err == nil && fileowner.Name(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit
 	}
 	return u.Name

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/peerrpc"
@@ -37,7 +37,7 @@ const (
 // answering, or has a lasting problem that keeps the leader from promoting it.
 func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) error {
 	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
-	ctx, watcher := silence.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
+	ctx, watcher := stall.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
 		if name == c.Name {
 			return nil
 		}
@@ -88,7 +88,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	if votes {
 		role = "a member that votes"
 	}
-	if cause := context.Cause(ctx); silence.Is(cause) {
+	if cause := context.Cause(ctx); stall.Is(cause) {
 		return peerrpc.Unavailable("node %s is %s, and has been %v: start it, and type this command again", name, role, cause)
 	}
 	if lastBlocker.Reason != "" {

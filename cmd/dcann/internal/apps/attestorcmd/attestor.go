@@ -26,11 +26,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -263,7 +263,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 			err = registry.Errorf(registry.NotFound, "%.80q is not an account or passport that has an identity link at this attestor",
 				call.FormValue("who"))
 		}
-		service.NoteCall(call, "released", len(links))
+		httpservice.NoteCall(call, "released", len(links))
 		return links, err
 	}))
 

@@ -21,12 +21,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/metric"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/internal/text"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -92,7 +92,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 		l.Links = []grant.LinkAsk{{Kind: kind}}
 	}
 	r.config.Listing = l
-	return setting.Validate(r.config)
+	return settingtag.Validate(r.config)
 }
 
 func (r *role) Load(*settings.Settings) error {
@@ -159,7 +159,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		return c.Status(), err
 	}))
 	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.Count, error) {
-		service.NoteCall(r, "partial", r.FormValue("partial"))
+		httpservice.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
 

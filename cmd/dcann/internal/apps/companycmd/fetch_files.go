@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/hostfs"
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
@@ -124,7 +124,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 		return errtag.Usage(err)
 	}
 
-	transport := silence.Idle{Next: access.Client().Transport, Limit: s.Timeout,
+	transport := stall.Idle{Next: access.Client().Transport, Limit: s.Timeout,
 		Broken:  func(_ string, err error) error { return unreached(err) },
 		Stalled: fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
 	answer, err := transport.RoundTrip(r) // the client would put the URL into each error

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -93,7 +93,7 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 }
 
 func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) (none connector.Backup, err error) {
-	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
+	lock, err := httpservice.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return none, err
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/readiness"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 )
 
 const rowsFile = "connector.db"
@@ -57,10 +57,10 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	if err != nil {
 		return nil, err
 	}
-	listener, err := service.ListenTCP(r.api)
+	listener, err := httpservice.ListenTCP(r.api)
 	if err != nil {
 		c.Close()
-		return nil, service.Unopened("api "+r.api, err)
+		return nil, httpservice.Unopened("api "+r.api, err)
 	}
 
 	env.Metrics.MustRegister(metrics(c))
@@ -72,7 +72,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
-	api := env.Drain.Handler(service.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
+	api := env.Drain.Handler(httpservice.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
 	return &orgserver.Parts{Public: check.guard(c.Public), Admin: admin,
 		Checks: func() readiness.List { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
 		Describe: func(ready *server.Addresses) {
@@ -86,7 +86,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 				return nil
 			})
 			all.Go(func() error {
-				return service.ServeUntil(ctx, service.HTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
+				return httpservice.ServeUntil(ctx, httpservice.HTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
 			})
 			return all.Wait()
 		},

@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/apps/connector"
 	"github.com/dcann/dcann/apps/connector/customers"
 	"github.com/dcann/dcann/apps/connector/login"
-	"github.com/dcann/dcann/apps/connector/news"
+	"github.com/dcann/dcann/apps/connector/updates"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/apps/orgrole"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 )
 
 const (
@@ -44,7 +44,7 @@ func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	s.Forecast = r.forecast
-	r.settings.Poll = news.DefaultPoll
+	r.settings.Poll = updates.DefaultPoll
 	settings.Bind(f, &r.settings)
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
 	settings.Annotate(f, settings.IsAddress, "api")
@@ -74,7 +74,7 @@ func (r *role) Check(s *settings.Settings) error {
 	if lastbackup.InFuture(r.acceptLoss, time.Now()) {
 		return errors.New("the time in --accept-loss is in the future: expected the value that the connector's error gives")
 	}
-	return cmp.Or(s.Require("url"), setting.Validate(r.settings))
+	return cmp.Or(s.Require("url"), settingtag.Validate(r.settings))
 }
 
 func (r *role) Load(s *settings.Settings) error {
@@ -249,7 +249,7 @@ func (r *role) addWallet(e settings.Entry) error {
 }
 
 func (r *role) addOffer(e settings.Entry) (err error) {
-	o := news.Offer{}
+	o := updates.Offer{}
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringVar(&o.Title, "title", "", "")
 	f.StringSliceVar(&o.Tags, "tags", nil, "")

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 )
 
@@ -55,7 +55,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 	c.Flags().BoolVar(&o.Full, "full", false, "play the long story: failures, theft, proofs, federation, offers, links, comparison")
 	c.Flags().BoolVar(&o.NoStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&o.Data, "data", "", "directory for the registry's data and keys (default: a temporary directory)")
-	c.Flags().StringVar(&o.HTTP, "http", "", "address of the first node (default "+setting.WithDefaults(node.Config{}).HTTP+", or a free port)")
+	c.Flags().StringVar(&o.HTTP, "http", "", "address of the first node (default "+settingtag.WithDefaults(node.Config{}).HTTP+", or a free port)")
 	c.Flags().StringVar(&o.App, "app", demo.DefaultApp, "`URL` of your own web application, which may use /callback and /webhook under it")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {

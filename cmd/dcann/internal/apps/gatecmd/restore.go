@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -243,7 +243,7 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.Rehearsing}
 	options.Journals, options.JournalCopies = o.plan.OpenJournals(ctx)
 
-	lock, err := service.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
+	lock, err := httpservice.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
 	if err != nil {
 		return gate.Restored{}, err
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/silence"
 	"github.com/dcann/dcann/internal/skew"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -46,7 +46,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err != nil {
 		return nil, err
 	}
-	transport = s.Network().Retrying(silence.Transport{Next: clockReader{belowLocalhost{transport}, host}, Limit: s.Timeout})
+	transport = s.Network().Retrying(stall.Transport{Next: clockReader{belowLocalhost{transport}, host}, Limit: s.Timeout})
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
 	body, err := offers.Get(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/apps/holder/archive"
+	"github.com/dcann/dcann/apps/holder/walletexport"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
@@ -66,7 +66,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		return err
 	}
 
-	content, files, err := archive.Export(opts.session.Wallet)
+	content, files, err := walletexport.Export(opts.session.Wallet)
 	if err == nil && !opts.plain {
 		content, err = seal(opts.session, content)
 	}
@@ -136,7 +136,7 @@ func runWalletImport(opts *walletImportOptions) error {
 }
 
 func importWallet(s *program.Session, file string) (v exported, err error) {
-	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
+	if err := walletexport.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
 		return v, err
 	}
 	content, sealed, err := readExport(s, file)
@@ -150,13 +150,13 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 			return v, errtag.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}
-	v.Files, err = archive.Import(s.Wallet, content)
+	v.Files, err = walletexport.Import(s.Wallet, content)
 	return v, err
 }
 
 // readExport reads a file of dcann wallet export. It refuses another file by its beginning or its size, before it reads on.
 func readExport(s *program.Session, file string) (content []byte, sealed bool, _ error) {
-	const limit = archive.MaxExport / 2 * 3 // the armor of a seal adds a third
+	const limit = walletexport.MaxExport / 2 * 3 // the armor of a seal adds a third
 	in := s.Stdin
 	if file != "-" {
 		f, err := os.Open(file)
@@ -175,7 +175,7 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 	_, err = keyfile.Parse(start)
 	sealed = errors.Is(err, keyfile.ErrSealed)
 	if !sealed {
-		if err := archive.CheckStart(start); err != nil {
+		if err := walletexport.CheckStart(start); err != nil {
 			return nil, false, err
 		}
 	}

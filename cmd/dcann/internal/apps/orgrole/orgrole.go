@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -53,7 +53,7 @@ func (r *role) Add(s *settings.Settings) {
 }
 
 func (r *role) Check(s *settings.Settings) error {
-	if err := setting.Validate(r); r.proved && err != nil {
+	if err := settingtag.Validate(r); r.proved && err != nil {
 		return err
 	}
 	return r.Role.Check(s)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/retrywindow"
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/timeutil"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -132,7 +132,7 @@ func outagesOf(id registry.ID, found *resolver.Result, err error) (all []outage)
 
 	for _, s := range found.Strands {
 		if s.Withheld == registry.CountryUnreachable {
-			all = append(all, outage{string(s.Provider.Country()), s.Provider, retrywindow.UnknownWait})
+			all = append(all, outage{string(s.Provider.Country()), s.Provider, listretry.UnknownWait})
 		}
 	}
 	return all

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/internal/keyring"
+	"github.com/dcann/dcann/internal/listretry"
 	"github.com/dcann/dcann/internal/retry"
-	"github.com/dcann/dcann/internal/retrywindow"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
@@ -49,10 +49,10 @@ type Prover struct {
 	session  *program.Session
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
-	dir      resolver.Dir         // empty without a wallet directory
-	Waited   sync.Map             // country -> *sealWait; for lists
-	forList  bool                 // the command resolves a list
-	outages  *retrywindow.Windows // for lists
+	dir      resolver.Dir       // empty without a wallet directory
+	Waited   sync.Map           // country -> *sealWait; for lists
+	forList  bool               // the command resolves a list
+	outages  *listretry.Windows // for lists
 
 	reloads  bool            // the command runs until it is stopped
 	reloaded *trustfile.File // nil unless the trust file is reloaded
@@ -135,7 +135,7 @@ func NewForList(ctx context.Context, s *program.Session, backoff bool, first ...
 func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID) (_ *Prover, err error) {
 	s := p.session
 	p.dir = s.ResolverDir()
-	p.outages = retrywindow.New(s.Retry)
+	p.outages = listretry.New(s.Retry)
 	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/silence"
+	"github.com/dcann/dcann/internal/stall"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -94,6 +94,6 @@ func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 // that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
 func (p *Prover) sealTimeout(nodes int) time.Duration {
 	minority := time.Duration(nodes / 2) // so many nodes may be silent
-	atLeast := 3*time.Second + minority*silence.HedgeDelay
+	atLeast := 3*time.Second + minority*stall.HedgeDelay
 	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))
 }

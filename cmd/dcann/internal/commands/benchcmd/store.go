@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/state"
 )
 
@@ -83,7 +83,7 @@ func measureData(ctx context.Context, data string, compact bool, log *slog.Logge
 		return nil, errtag.Usage(fmt.Errorf("--data: %w", err))
 	}
 
-	lock, err := service.LockDir(data, log)
+	lock, err := httpservice.LockDir(data, log)
 	if err != nil {
 		return nil, err
 	}

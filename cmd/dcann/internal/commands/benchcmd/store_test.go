@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/node/state"
 )
 
@@ -30,7 +30,7 @@ func TestStorePrintsTheTimeOfACompaction(t *testing.T) {
 func TestStoreRefusesDataThatAreInUse(t *testing.T) {
 	t.Parallel()
 	data := dataOfStoppedNode(t)
-	lock, err := service.LockDir(data, slog.New(slog.DiscardHandler))
+	lock, err := httpservice.LockDir(data, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/durable"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/fileowner"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/internal/keyring"
-	"github.com/dcann/dcann/internal/owner"
 )
 
 type sealOptions struct {
@@ -135,7 +135,7 @@ func rewriteKeys(s *program.Session, keys []keyring.KeyFile, did string, content
 		if err != nil {
 			return err
 		}
-		if err := owner.Copy(file, before); err != nil && owner.Of(before) != os.Geteuid() {
+		if err := fileowner.Copy(file, before); err != nil && fileowner.Of(before) != os.Geteuid() {
 			s.Say("WARNING: %s is now owned by your user, since its previous owner could not be kept: %v", file, err)
 		}
 

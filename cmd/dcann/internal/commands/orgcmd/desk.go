@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/node/accreditation/desk"
+	"github.com/dcann/dcann/internal/httpservice"
+	"github.com/dcann/dcann/node/accreditation/clerkpage"
 )
 
 type deskOptions struct {
@@ -30,7 +30,7 @@ func newDeskCommand(s *program.Session) *cobra.Command {
 documents. The page holds no key. The clerk saves the decisions as one file, to sign with dcann sign
 and send with dcann submit. Notes are stored in --data.
 
-The page's URL contains a secret token. It is saved as ` + desk.LinkFile + ` in --data, and printed in a terminal.
+The page's URL contains a secret token. It is saved as ` + clerkpage.LinkFile + ` in --data, and printed in a terminal.
 To rotate the token, delete that file and restart the command.`,
 		Example: `  dcann org desk --data desk
   dcann sign --key accreditation.pem --out signed.json decisions.json
@@ -47,7 +47,7 @@ To rotate the token, delete that file and restart the command.`,
 }
 
 func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error) {
-	if host, _, _ := net.SplitHostPort(o.http); !desk.IsLoopback(host) {
+	if host, _, _ := net.SplitHostPort(o.http); !clerkpage.IsLoopback(host) {
 		return errtag.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
 			"from another machine, use an SSH tunnel", o.http)
 	}
@@ -56,13 +56,13 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 		return err
 	}
 	defer o.client.Close()
-	d, err := desk.Open(o.data, o.client, o.domains, s.Now)
+	d, err := clerkpage.Open(o.data, o.client, o.domains, s.Now)
 	if err != nil {
 		return errtag.Usagef("--data: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 
-	listener, err := service.ListenTCP(o.http)
+	listener, err := httpservice.ListenTCP(o.http)
 	if err != nil {
 		return errtag.Usagef("--http: %w", err)
 	}
@@ -73,7 +73,7 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 	}
 
 	if !s.PrintsToTerminal() { // a log must not get the token
-		link = "the link in " + filepath.Join(o.data, desk.LinkFile)
+		link = "the link in " + filepath.Join(o.data, clerkpage.LinkFile)
 	}
 	s.Say("open %s", link)
 	return d.Serve(ctx, listener, slog.New(slog.NewTextHandler(s.Stderr, nil)))

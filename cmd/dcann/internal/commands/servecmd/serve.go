@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings/nodeconfig"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/errtag"
+	"github.com/dcann/dcann/internal/httpservice"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node"
 )
 
@@ -87,7 +87,7 @@ func (r *nodeRole) Check(s *settings.Settings) (err error) {
 	s.Backups = r.flags.Backups
 	s.ReadyFile = r.flags.ReadyFile
 	s.Delay = c.ShutdownDelay
-	s.Service = service.Config{Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Grace: c.ShutdownGrace}
+	s.Service = httpservice.Config{Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Grace: c.ShutdownGrace}
 	s.Unit = settings.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Addresses: []string{c.NodeListen}}
 	if socket, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
 		s.Unit.Writes = []string{filepath.Dir(socket)}

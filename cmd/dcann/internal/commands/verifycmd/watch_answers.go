@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/watch"
-	"github.com/dcann/dcann/resolver/watch/changes"
+	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
 const watchAnswersHelp = `Watches passports or a whole registry for changes.
@@ -161,9 +161,9 @@ func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver
 func printChanges(s *program.Session, e watch.Event) error {
 	if s.Output == "json" {
 		return lists.PrintJSONLine(s.Stdout, struct {
-			Time    wire.Time        `json:"time"`
-			Changes []changes.Change `json:"changes"`
-			Answer  lists.Answer     `json:",embed"`
+			Time    wire.Time           `json:"time"`
+			Changes []recorddiff.Change `json:"changes"`
+			Answer  lists.Answer        `json:",embed"`
 		}{e.Time, e.Changes, e.Source.(lists.Answer)})
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 	"github.com/dcann/dcann/internal/errtag"
-	"github.com/dcann/dcann/internal/setting"
+	"github.com/dcann/dcann/internal/settingtag"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/clock"
 )
@@ -39,7 +39,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	settings.Annotate(f, settings.IsPath, "ready-file")
 
 	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}
-	for _, field := range setting.Fields(&s.Config) {
+	for _, field := range settingtag.Fields(&s.Config) {
 		if texts := lists[field.Name]; texts != nil { // NodeConfig parses them
 			field.Value = reflect.ValueOf(texts).Elem()
 		}
@@ -53,7 +53,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 }
 
 // zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor never.
-func zeroMeansDefault(field setting.Field) bool {
+func zeroMeansDefault(field settingtag.Field) bool {
 	isComputed := field.DescribesDefault() && field.Tag.Get("never") == ""
 	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)
 }

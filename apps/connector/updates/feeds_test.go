@@ -1,0 +1,82 @@
+package updates_test
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		deactivated, active := s.newCustomer(s.vault), s.newCustomer(s.vault)
+		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.awaitJobs()
+
+		// A restored registry refuses the connector's cursor, so no event announces the deactivation.
+		deactivated.Deactivate()
+		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
+		s.expectEvents(deactivated, "granted", "signed-out", "suspended")
+		s.announce(active.ID) // the connector follows the events again
+		s.awaitJobs()
+		s.expectEvents(active, "granted")
+	})
+}
+
+// The fixture's grants let the company keep data for 30 days. That period starts when the registry announces the passport's
+// deactivation, even while the vault is down. expectEvents lists all of a customer's events so far.
+func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.awaitJobs()
+
+		takeDown(s.vault)
+		h.Deactivate()
+		s.announce(h.ID)
+		got := s.expectEvents(h, "granted", "signed-out", "suspended")
+		if got.Reason != grant.PassportInactive || got.DeleteBy.Sub(s.Now()).Round(time.Hour) != 30*24*time.Hour {
+			t.Errorf("after the deactivation: got the event %+v, want PassportInactive and deletion in 30 days", got)
+		}
+		s.awaitJobs()
+
+		// Run the job with the active record, as after a recovery.
+		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
+		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, customers.Holder{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
+		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
+			t.Errorf("after the recovery: got the event %+v, want no DeleteBy", got)
+		}
+	})
+}
+
+func TestDeactivationThatCanBeUndoneSetsNoDeleteBy(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		weaker := testkit.Key()
+		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
+		h.Update()
+		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.awaitJobs()
+
+		h.DeactivateBy(weaker)
+		s.announce(h.ID)
+		if got := s.expectEvents(h, "granted", "signed-out", "suspended"); !got.DeleteBy.IsZero() {
+			t.Errorf("after the deactivation: got the event %+v, want no DeleteBy", got)
+		}
+
+		s.passAtGates(73 * time.Hour)
+		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "suspended"); got.DeleteBy.IsZero() {
+			t.Errorf("once it is final: got the event %+v, want a DeleteBy", got)
+		}
+	})
+}

@@ -1,0 +1,180 @@
+package updates
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+const (
+	laneWidth = 8 // concurrent jobs per vault or registry
+	jobTime   = time.Minute
+
+	// routinePerSecond is the combined rate limit of all routine jobs, regardless of the number of vaults. It is a tenth
+	// of the default per-address limit of a registry or a gate.
+	routinePerSecond = 100
+
+	// busyPause is how long routine jobs pause after a busy hardware security module has rejected a job. The
+	// pause leaves the module free for sign-ins and reads.
+	busyPause = 10 * time.Second
+
+	// A failed job backs off for 1, 2, 4… seconds, up to an hour. These limits therefore drop it after about a month
+	// of outages, or a day of rejections.
+	maxOutages, maxRefusals = 750, 36
+)
+
+// runner runs the due jobs while this connector is the leader.
+type runner struct {
+	config Config
+	offers *offers
+	counts *counts
+	all    sync.WaitGroup
+	turns  <-chan time.Time // each routine job consumes one tick
+	busyAt atomic.Int64     // when the hardware security module last rejected a job, in Unix milliseconds
+
+	mu      sync.Mutex
+	running map[string]map[string]bool // by lane and key
+}
+
+func (r *runner) run(ctx context.Context) {
+	defer r.all.Wait()
+	r.running = map[string]map[string]bool{}
+	r.turns = time.Tick(time.Second / routinePerSecond)
+
+	var store failures
+	r.config.Store.Watch(ctx, func() {
+		lanes, err := r.config.Store.Jobs().Lanes(ctx)
+		if store.set("", err) && err != nil && ctx.Err() == nil {
+			r.config.Log.Error("cannot read the store", why(err))
+		}
+		for _, lane := range lanes {
+			r.fill(ctx, lane)
+		}
+	})
+}
+
+// fill starts as many due jobs as the lane has room for.
+func (r *runner) fill(ctx context.Context, lane string) {
+	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, j := range due {
+		if r.running[lane] == nil {
+			r.running[lane] = map[string]bool{}
+		}
+		if r.running[lane][j.Key()] || len(r.running[lane]) == laneWidth {
+			continue
+		}
+
+		r.running[lane][j.Key()] = true
+		r.all.Go(func() {
+			if r.attempt(ctx, j) != nil {
+				timeutil.Sleep(ctx, time.Second) // the store is failing, so the job is still due
+			}
+
+			r.mu.Lock()
+			delete(r.running[lane], j.Key())
+			if len(r.running[lane]) == 0 {
+				delete(r.running, lane)
+			}
+			r.mu.Unlock()
+			r.fill(ctx, lane)
+		})
+	}
+}
+
+// attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
+func (r *runner) attempt(ctx context.Context, j customers.Job) error {
+	queue := r.config.Store.Jobs()
+	if waits, err := queue.Waits(ctx, j); !waits { // the job has finished since fill read it
+		return err
+	}
+
+	if j.Routine() && !r.awaitTurn(ctx) {
+		return ctx.Err()
+	}
+
+	err := r.do(ctx, j)
+	if errors.Is(err, keyfile.ErrAgentBusy) {
+		r.busyAt.Store(time.Now().UnixMilli())
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err == nil {
+		return queue.Done(ctx, j)
+	}
+
+	r.counts.jobFailures.Add(1)
+	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.Passing(err) {
+		r.config.Log.Warn("a job has failed too often, and is dropped", "kind", j.Kind, "lane", j.Lane, why(err))
+		return queue.Done(ctx, j)
+	}
+
+	r.config.Log.Debug("a job has failed", "kind", j.Kind, "lane", j.Lane, why(err))
+	wait := time.Second << min(j.Tries, 12)
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		wait = max(wait, refusal.RetryAfter)
+	}
+	return queue.Retry(ctx, j, min(wait, time.Hour))
+}
+
+// awaitTurn waits until a routine job may run. It reports false if ctx ends first.
+func (r *runner) awaitTurn(ctx context.Context) bool {
+	for {
+		select {
+		case <-r.turns:
+		case <-ctx.Done():
+			return false
+		}
+		if time.Since(time.UnixMilli(r.busyAt.Load())) >= busyPause {
+			return true
+		}
+	}
+}
+
+func (r *runner) do(ctx context.Context, j customers.Job) error {
+	ctx, cancel := context.WithTimeout(ctx, jobTime)
+	defer cancel()
+
+	switch j.Kind {
+	case customers.InspectGrant:
+		err := r.inspect(ctx, j.Ref())
+		switch grant.ReasonOf(err) {
+		case grant.Revoked, grant.Expired, grant.EpochChanged, company.OfferEnded, company.WrongAnswer:
+			return nil
+		case grant.Replaced, company.FalseSuccessor: // its successor has a receipt of its own
+			return nil
+		}
+		return err
+	case customers.CheckPassport:
+		return checkPassport(ctx, r.config, j)
+	}
+	return r.config.Store.Jobs().Do(ctx, j)
+}
+
+// inspect fetches a grant, and stores it if it succeeds a known grant or accepts an offer. It ignores other grants,
+// because a grant for a login's request is only admitted by that login.
+func (r *runner) inspect(ctx context.Context, ref customers.Ref) error {
+	queue := r.config.Store.Jobs()
+	if held, err := queue.Holds(ctx, ref); held || err != nil {
+		return err
+	}
+	access, err := r.config.Company.Resume(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
+	if err != nil {
+		return err
+	}
+	if known, err := queue.Succeed(ctx, access.Grant()); known || err != nil {
+		return err
+	}
+	return r.offers.accept(ctx, access.Grant())
+}

@@ -1,0 +1,87 @@
+package updates
+
+import (
+	"context"
+	"encoding/json/v2"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+// notices handles notices from vaults. A notice is not trusted, and contains no address. It only makes the connector read
+// the change feed of a provider whose accreditation the registry proves.
+type notices struct {
+	config Config
+	vaults *vaults
+	counts *counts
+
+	// A notice about an unknown provider costs a registry lookup, so these are rate-limited. The limit
+	// per sender keeps one sender from using up the total.
+	bySender *limit.Rates
+	total    *limit.Buckets[struct{}]
+}
+
+func newNotices(c Config, v *vaults, n *counts) *notices {
+	return &notices{c, v, n, limit.NewRates(1, 10), limit.NewBuckets[struct{}](10, 50)}
+}
+
+func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var notice vault.Notice
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(10 * time.Second)) // not every server has deadlines
+	err := json.UnmarshalRead(io.LimitReader(r.Body, 1024), &notice)
+	provider, badID := registry.ParseID(string(notice.Provider))
+	if err != nil || badID != nil {
+		http.Error(w, `expected {"provider":"<DID>"}`, http.StatusBadRequest)
+		return
+	}
+	status, wait := n.take(r, provider)
+	if wait > 0 {
+		w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
+	}
+	w.WriteHeader(status)
+}
+
+// take handles a notice. It returns the HTTP status, and a retry delay if the notice must be sent again.
+func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait time.Duration) {
+	n.counts.notices.Add(1)
+	if n.vaults.wake(provider) {
+		return http.StatusAccepted, 0
+	}
+
+	now := time.Now()
+	wait = n.bySender.Take(n.config.Clients.Source(r), 1, now)
+	if wait == 0 {
+		wait = n.total.Take(struct{}{}, 1, now)
+	}
+
+	switch {
+	case wait > 0:
+		status = http.StatusTooManyRequests
+	case n.meet(r.Context(), provider) != nil:
+		status = http.StatusServiceUnavailable
+		wait = time.Minute
+	default:
+		return http.StatusAccepted, 0
+	}
+	n.counts.noticesRefused.Add(1)
+	return status, wait
+}
+
+// meet stores a provider if it is accredited, which starts a reader for its change feed. It ignores other providers.
+func (n *notices) meet(ctx context.Context, provider registry.ID) error {
+	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	switch {
+	case p.ActiveProvider():
+		return n.config.Store.Sources().AddVault(ctx, provider)
+	case p.Unproved != nil && p.Unproved.Reason != grant.CountrySuspended:
+		return p.Unproved
+	}
+	return nil
+}

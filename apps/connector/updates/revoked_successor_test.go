@@ -1,0 +1,140 @@
+package updates_test
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/apps/gate/gatetest"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// revokeUnseenSuccessor stops the connector, and lets the holder revoke a successor at a new vault, which it returns.
+// Her old vault still honours the grant, as after an abandoned move.
+func (s *fixture) revokeUnseenSuccessor(h *holder) *gatetest.Vault {
+	s.expectEvents(h, "granted")
+	s.stop()
+
+	next := s.Vault(nil)
+	s.revoke(s.move(h, next))
+	s.Refresh() // the old gate must ask the registry too
+	return next
+}
+
+// learnFrom starts the connector, and lets it work on a vault's news for two minutes of the bubble's clock.
+func (s *fixture) learnFrom(v *gatetest.Vault) {
+	s.start()
+	s.notify(v.ID)
+	time.Sleep(2 * time.Minute)
+}
+
+func (s *fixture) hasEndGrantJob() bool {
+	return strings.Contains(s.dump(), string(customers.EndGrant))
+}
+
+func staySilent(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
+func hangUp(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+
+func limitRate(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTooManyRequests) }
+
+func badGateway(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
+
+func TestAbandonedMoveKeepsPermissionThroughOutage(t *testing.T) {
+	outages := map[string]func(*fixture, *holder){
+		"no proof of the holder":   func(s *fixture, h *holder) { s.World.Fail(h.ID, gatetest.Down) },
+		"no proof of the provider": func(s *fixture, h *holder) { s.World.Fail(h.vault.ID, gatetest.Down) },
+		"silent registry":          func(s *fixture, h *holder) { s.World.Fail(h.ID, staySilent) },
+		"lying registry":           func(s *fixture, h *holder) { s.World.Fail(h.ID, gatetest.Lying) },
+		"rate limit":               func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(limitRate)) },
+		"silent vault":             func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(staySilent)) },
+	}
+
+	for name, begin := range outages {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newFixture(t)
+				h := s.newCustomer(s.vault)
+				next := s.revokeUnseenSuccessor(h)
+
+				begin(s, h)
+				s.learnFrom(next)
+				s.expectEvents(h, "granted")
+				if !s.hasEndGrantJob() {
+					t.Fatal("no job is left to ask the old vault again")
+				}
+
+				s.World.Fail(h.ID, nil)
+				s.World.Fail(h.vault.ID, nil)
+				h.vault.Serve(h.vault.Gate)
+				testkit.Within(t, 2*time.Minute, testkit.Condition("the job has ended", func() bool { return !s.hasEndGrantJob() }))
+				s.expectEvents(h, "granted")
+				s.expectReadable(h)
+			})
+		})
+	}
+}
+
+func TestRevokedSuccessorEndsPermissionAtVaultThatIsGone(t *testing.T) {
+	endings := map[string]func(*fixture){
+		"broken connection":       func(s *fixture) { s.vault.Serve(http.HandlerFunc(hangUp)) },
+		"proxy without a gate":    func(s *fixture) { s.vault.Serve(http.HandlerFunc(badGateway)) },
+		"another provider's gate": func(s *fixture) { s.vault.Serve(s.Vault(nil).Gate) },
+		"inactive provider":       func(s *fixture) { s.vault.Accredit(registry.OrgSuspended, 1) },
+	}
+
+	for name, end := range endings {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newFixture(t)
+				h := s.newCustomer(s.vault)
+				next := s.revokeUnseenSuccessor(h)
+
+				end(s)
+				s.learnFrom(next)
+				if _, err := s.access(h); !errors.Is(err, grant.Revoked) {
+					t.Errorf("access: got %v, want the reason revoked", err)
+				}
+			})
+		})
+	}
+}
+
+// The runner drops a job that fails for too long, and a revocation must not be lost that way.
+func TestEndlessOutageDelaysRevocationByADayAndKeepsItsDate(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		next := s.revokeUnseenSuccessor(h)
+		revoked := s.Now()
+
+		h.vault.Serve(http.HandlerFunc(limitRate))
+		s.Pass(2 * day) // a stopped connector uses up none of the wait
+		s.learnFrom(next)
+
+		var waited time.Duration
+		for s.hasEndGrantJob() && waited < 2*day {
+			s.Pass(30 * time.Minute)
+			waited += 30 * time.Minute
+			s.awaitJobs()
+		}
+		if waited < day || waited > 30*time.Hour {
+			t.Errorf("the connector has asked the old vault for %s, want about a day", waited)
+		}
+
+		got := s.expectEvents(h, "granted", "revoked")
+		if got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
+			t.Errorf("delete by %s, want 30 days after %s", got.DeleteBy, revoked)
+		}
+
+		s.stop()
+		if !strings.Contains(s.log.String(), "on another vault's word") {
+			t.Errorf("the log has no warning:\n%s", &s.log)
+		}
+	})
+}

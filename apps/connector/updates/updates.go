@@ -1,0 +1,173 @@
+// Package updates keeps a connector's customers up to date. It reads each vault's change feed on every notice and at a
+// slow polling interval (vaults.go). It follows the registries for changes to customers' keys (feeds.go). It runs the
+// stored jobs that both create (jobs.go), and publishes the company's offers (offers.go).
+//
+// Each vault and each country has its own goroutines, so none blocks another. Every connector handles notices.
+// If several connectors share a store, only the leader polls, follows registries and runs jobs.
+package updates
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/connector/customers"
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// DefaultPoll is the default of Config.Poll.
+const DefaultPoll = 5 * time.Minute
+
+// Config has the settings of News.
+type Config struct {
+	Store    *customers.Store
+	Company  *company.Company
+	ID       registry.ID // the company's
+	Resolver *resolver.Resolver
+
+	// Admissions verifies the grants that accept offers, and must not accept stale proofs. Default: Company.
+	Admissions *company.Company
+
+	// Trust is the resolver's trust configuration, which lists the nodes whose events are followed. If
+	// it is nil, no registry is followed.
+	Trust resolver.Trust
+	// Transport reaches those nodes, like resolver.Options.Transport. It may be nil.
+	Transport http.RoundTripper
+
+	Poll    time.Duration  // how often each vault is read without a notice; default DefaultPoll
+	Clients *limit.Clients // identifies the sender of a notice; default: no proxy is trusted
+
+	Offers []Offer
+	URL    string // the connector's public address; needed for offers
+
+	Log *slog.Logger // default: none
+}
+
+// News is the connector's background work, with the HTTP handlers that trigger it.
+type News struct {
+	config  Config
+	vaults  *vaults
+	feeds   *feeds
+	offers  *offers
+	notices *notices
+	counts  counts
+}
+
+type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures atomic.Uint64 }
+
+// New checks the offers. It does no I/O.
+func New(c Config) (*News, error) {
+	c.Poll = cmp.Or(c.Poll, DefaultPoll)
+	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+
+	n := &News{config: c}
+	n.vaults = newVaults(c, &n.counts)
+	n.feeds = &feeds{config: c}
+	n.notices = newNotices(c, n.vaults, &n.counts)
+	var err error
+	if n.offers, err = newOffers(c, n.notices); err != nil {
+		return nil, err
+	}
+	return n, nil
+}
+
+// Mount adds the public routes for notices, and for offers if there are any.
+func (n *News) Mount(mux *http.ServeMux) {
+	mux.Handle("POST "+vault.PathNotices, n.notices)
+	n.offers.mount(mux)
+}
+
+// Run works until ctx ends.
+func (n *News) Run(ctx context.Context) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	all.Go(func() { n.vaults.run(ctx) })
+	n.config.Store.Lead(ctx, "news", func(ctx context.Context) {
+		var leading sync.WaitGroup
+		defer leading.Wait()
+		leading.Go(func() { n.vaults.poll(ctx) })
+		leading.Go(func() { n.feeds.run(ctx) })
+		leading.Go(func() { n.prune(ctx) })
+		(&runner{config: n.config, offers: n.offers, counts: &n.counts}).run(ctx)
+	})
+}
+
+func (n *News) prune(ctx context.Context) {
+	for again := true; again; again = timeutil.Sleep(ctx, time.Hour) {
+		if err := n.config.Store.Prune(ctx); err != nil && ctx.Err() == nil {
+			n.config.Log.Warn("cannot remove old events", why(err))
+		}
+	}
+}
+
+// Stats are numbers for metrics. The counters run from the start of the process.
+type Stats struct {
+	Notices, NoticesRefused uint64 // notices received, and how many of them were rejected for a retry
+	Fetches, FetchFailures  uint64 // pages of change feeds
+	JobFailures             uint64
+
+	VaultsFailing int // vaults with permissions whose last fetch has failed
+	FeedsFailing  int // registries whose events cannot be followed now
+}
+
+// Stats returns the current values.
+func (n *News) Stats() Stats {
+	c := &n.counts
+	return Stats{c.notices.Load(), c.noticesRefused.Load(), c.fetches.Load(), c.fetchFailures.Load(), c.jobFailures.Load(),
+		n.vaults.failing.count(), n.feeds.failing.count()}
+}
+
+// VaultCauses lists the distinct causes of Stats.VaultsFailing.
+func (n *News) VaultCauses() string {
+	var causes []string
+	for _, stored := range n.vaults.failing.names.Range {
+		err := stored.(error)
+		causes = append(causes, cmp.Or(errtext.Cause(err), string(grant.ReasonOf(err)), "the log says why"))
+	}
+
+	slices.Sort(causes)
+	return strings.Join(slices.Compact(causes), "; ")
+}
+
+// why returns a log attribute for an error. If the error has a reason, it includes only the reason, because the
+// message may name a passport or a file.
+func why(err error) slog.Attr {
+	if reason := grant.ReasonOf(err); reason != "" {
+		return slog.String("reason", string(reason))
+	}
+	return slog.Any("error", err)
+}
+
+// failures holds the last error of each server that is currently failing.
+type failures struct{ names sync.Map }
+
+// set records a server's result, and reports whether the server has started or stopped failing.
+func (f *failures) set(name string, err error) bool {
+	if err != nil {
+		_, was := f.names.Swap(name, err)
+		return !was
+	}
+	_, was := f.names.LoadAndDelete(name)
+	return was
+}
+
+func (f *failures) count() (n int) {
+	for range f.names.Range {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,342 @@
+package folders
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file has the provider's operations on places, the folders of the holders' strands: list, add and remove.
+//
+// The files may be at an upstream, an existing storage server behind the gate. A place's path is normally also its folder
+// there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
+// folder.
+
+// Info is the provider's view of a place.
+type Info struct {
+	Passport registry.ID `json:"passport"`
+	ID       string      `json:"id"`
+	Path     string      `json:"path"`
+	Folder   string      `json:"folder,omitzero"` // at the upstream, if it differs from Path
+	Files    int64       `json:"files"`
+	Bytes    int64       `json:"bytes"`
+	Created  time.Time   `json:"created"`
+	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
+	Blocked  bool        `json:"blocked,omitzero"`
+
+	// Uncounted is true at a gate with an upstream. Files and Bytes are then unknown.
+	Uncounted bool `json:"uncounted,omitzero"`
+}
+
+// Mapped is a place that its provider has added.
+type Mapped struct {
+	Path, Folder string
+	Warning      string // not empty if the upstream may lack the folder
+}
+
+// Filter selects places. The zero value selects all.
+type Filter struct {
+	Passport registry.ID
+
+	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
+	// passport, and fails if one cannot be proved. A gate never deletes such places by itself.
+	Gone bool
+}
+
+// Each calls fn for each place that the filter selects, in the order of passports.
+func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
+	prefix := rows.PrefixHolderPlace
+	if filter.Passport != "" {
+		prefix += string(filter.Passport) + "/"
+	}
+
+	var unproved error
+	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.Raw) error {
+		// The row's full key is rows.PrefixHolderPlace + passport + "/" + path.
+		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderPlace):], "/")
+		var p rows.Place
+		var a rows.Account
+		var folder string
+		err := ps.Store.View(ctx, func(t *rows.Txn) error {
+			if t.Get(rows.PrefixPlace+path, &p) {
+				a = t.Account(p.Holder)
+			}
+			if mapped := t.Folder(path); mapped != path {
+				folder = mapped
+			}
+			return nil
+		})
+		if err != nil || p.Holder == "" {
+			return err
+		}
+
+		if filter.Gone {
+			holder := ps.Parties.Get(ctx, p.Holder)
+			if holder.Unproved != nil {
+				unproved = holder.Unproved
+			}
+			if !holder.Gone() {
+				return nil
+			}
+		}
+
+		return fn(Info{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked,
+			Uncounted: ps.Moves.Upstream})
+	})
+
+	if err == nil && unproved != nil {
+		return grant.Errorf(grant.ReasonOf(unproved),
+			"the list may be incomplete, because a passport could not be looked up: %v", unproved)
+	}
+	return err
+}
+
+// RequirePassport fails unless its registry proves that id is an active passport.
+func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
+	if _, err := registry.ParseID(string(id)); err != nil {
+		return grant.Errorf(vault.Invalid, "passport: %v", err)
+	}
+
+	holder := ps.Parties.GetFresh(ctx, id)
+	switch err := lookups.RequireProved(holder.Party); {
+	case err != nil:
+		return grant.Errorf(grant.ReasonOf(err), "no place was added, because the passport cannot be verified: %v",
+			ps.Parties.WithCause(id, err))
+	case holder.Closed:
+		return grant.Errorf(vault.NotFound, "no place was added, because the passport %s is closed", id)
+	case holder.Gone():
+		return grant.Errorf(vault.NotFound, "no place was added, because the registry has no passport %s: check its spelling", id)
+	case holder.Record.Kind != registry.Passport:
+		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
+	}
+	return nil
+}
+
+const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
+
+// AddAt gives a passport a place in a folder that the provider chooses. It is idempotent.
+func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
+	folder = strings.Trim(folder, "/")
+	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
+		return Mapped{}, err
+	}
+
+	var path string
+	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) (err error) {
+		path, err = ps.assign(t, passport, id, folder)
+		return err
+	})
+	return Mapped{Path: path, Folder: folder}, err
+}
+
+// assign is AddAt within a transaction that has the passport's lock. It returns the place's path.
+func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
+	t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
+	for _, p := range t.PlacesOf(passport) {
+		if p.ID != id || p.Deleted != "" {
+			continue
+		}
+		if t.Folder(p.Path) != folder {
+			return "", grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
+				"choose another id"+orUnassign, id, t.Folder(p.Path))
+		}
+		if files.IsInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
+			return p.Path, ps.claim(t, passport, folder)
+		}
+		return p.Path, nil
+	}
+
+	if err := ps.checkFree(t, passport, folder); err != nil {
+		return "", err
+	}
+	if err := ps.claim(t, passport, folder); err != nil {
+		return "", err
+	}
+	t.ForgetRemains(passport, folder)
+
+	path = folder
+	if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
+		path = rows.MappedPrefix + rows.RandomName()
+		t.Put(rows.PrefixFolder+path, folder)
+		t.Put(rows.PrefixFolderPath+folder, path)
+	}
+	return path, ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
+}
+
+// checkFree fails unless a passport may get a folder. The caller has the lock rows.PrefixPlace.
+func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
+	if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
+		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
+			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
+	}
+	if t.FolderInUse(folder) {
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
+			folder)
+	}
+	return ps.Invitations.CheckUninvited(t, folder)
+}
+
+// claim writes to the journal that a folder at the upstream is a passport's, unless the journal has given it to another.
+func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
+	if !ps.Moves.Upstream {
+		return nil
+	}
+
+	if err := checkUnclaimed(t, passport, folder); err != nil {
+		return err
+	}
+	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.Assigned, ps.Now())
+	return nil
+}
+
+// checkUnclaimed fails if the journal has given an overlapping folder to another passport.
+func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
+	switch rival, found := t.RivalClaim(passport, folder); {
+	case !found:
+		return nil
+	case rival.State == rows.Assigned:
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder whose assignment a restore has lost, and that stays "+
+			`reserved for the customer whose alias in the log is %s: repeat "dcann gate place add" for that customer, `+
+			`or release the folder with "dcann gate place remove --keep-files"`, folder, rival.Customer)
+	default:
+		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder that may still have files of an earlier customer, "+
+			`whose alias in the log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
+			orUnassign, folder, rival.Customer)
+	}
+}
+
+func checkFolder(folder string) error {
+	first, _, _ := strings.Cut(folder, "/")
+	validName := vault.CheckStoredName(folder) == nil
+	usable := registry.ValidPath(folder) || upstream.CheckPath(folder) == nil
+
+	switch {
+	case strings.Count(folder, "/") > 3 || !validName || !usable:
+		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
+	case folder == rows.PlacePrefix || first+"/" == vault.PathReserved || first == ".well-known":
+		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
+	}
+	return nil
+}
+
+// placeAt returns any holder's place, given its path or its folder at the upstream.
+func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error) {
+	path = strings.Trim(path, "/")
+	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
+		return p, err
+	}
+
+	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
+	if err == nil && !found {
+		err = grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
+	}
+	return p, err
+}
+
+// RemoveAt removes the place at a path or in a folder, with its files.
+func (ps *Set) RemoveAt(ctx context.Context, path string) error {
+	p, err := ps.placeAt(ctx, path)
+	if err != nil {
+		return err
+	}
+
+	err = ps.remove(ctx, p, journal.ByProvider)
+	if errors.Is(err, grants.ErrUndecided) {
+		return grant.Errorf(grant.CountryUnreachable, notRemoved+` or "dcann gate customer erase"`, err)
+	}
+	return err
+}
+
+const notRemoved = `the place has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
+
+// UnassignAt removes the place at a path or in a folder permanently, and sends nothing to the upstream. No row may stay in the
+// trash: it would reserve the folder, and an erase of the passport would delete the files.
+//
+// The journal gets a deletion and a purge, which every release replays without contacting the upstream.
+func (ps *Set) UnassignAt(ctx context.Context, path string) error {
+	p, err := ps.placeAt(ctx, path)
+	if errors.Is(err, vault.NotFound) {
+		return ps.releaseClaims(ctx, strings.Trim(path, "/"), err)
+	}
+	if err != nil {
+		return err
+	}
+
+	err = ps.Store.View(ctx, func(t *rows.Txn) error {
+		if t.IsLeftByMove(p) {
+			return errLeftovers(t.Folder(p.Path))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for done := false; !done; {
+		done, err = ps.tryRemove(ctx, p, journal.ByProvider)
+		if errors.Is(err, grants.ErrUndecided) {
+			return grant.Errorf(grant.CountryUnreachable, notRemoved, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	// Bin.Purge would wait for days after a restore without the whole journal.
+	for done := false; !done; {
+		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			var current rows.Place
+			if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
+				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
+			}
+
+			journal.ReleaseFolder(t, p.Holder, t.Folder(p.Path), ps.Now())
+			done = ps.Trash.DropPlace(t, current)
+			if done {
+				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
+				journal.RecordEntry(t, p.Holder, ps.Now(), journal.NewEntry(current, journal.EntryPurge, ""))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func errLeftovers(folder string) error {
+	return grant.Errorf(vault.Conflict, "the holder has moved away, and %s may still have some of their files, which nobody else "+
+		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
+}
+
+// releaseClaims is UnassignAt for a folder without a place. It returns notFound if no claim reserves the folder.
+func (ps *Set) releaseClaims(ctx context.Context, folder string, notFound error) error {
+	return ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
+		result := notFound
+		for _, c := range t.ReservedClaimsIn(folder) {
+			if c.Folder != rows.FolderAlias(folder) || checkFolder(folder) != nil {
+				continue
+			}
+			if c.State == rows.Left {
+				return errLeftovers(folder)
+			}
+			journal.RecordClaim(t, c, rows.Released, ps.Now())
+			result = nil
+		}
+		return result
+	})
+}

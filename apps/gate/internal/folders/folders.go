@@ -1,0 +1,376 @@
+package folders
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/trash"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const maxDisclosures = 64 // per place
+
+// Set manages places and their disclosures. A place is the folder of one strand, which is one part of a holder's data.
+// The holder's registry record lists each strand by a digest, and a disclosure is the plain text behind that digest. A place
+// is ready once the record contains one of its disclosed strands.
+//
+// A wallet first creates the place, and then discloses the strand and adds it to the record. For a public strand the gate
+// then sends the registry an acceptance, which confirms that this vault stores the strand.
+type Set struct {
+	Store       rows.Store
+	Guard       *rollback.Guard
+	Parties     *lookups.Resolver
+	Provider    *lookups.Provider
+	Grants      *grants.Set
+	Trash       *trash.Bin
+	Backend     files.Backend  // for requests
+	Deleter     *files.Deleter // for jobs
+	Acceptor    *Acceptor
+	Invitations *accounts.Invitations
+	Moves       *Moves
+	Now         func() time.Time
+	Limits      accounts.Limits
+}
+
+// CheckID validates the id of a place, which is the id of its strand.
+func CheckID(id string) error {
+	if !registry.ValidLabel(id) {
+		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
+	}
+	return nil
+}
+
+// Create returns the holder's place with this id. If there is none, it creates one at a random path.
+func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
+	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
+	if vault.HasFolders(r.Invitation) { // only a wallet of 0.21.0 or earlier sends that
+		return vault.Place{}, false, grant.Errorf(vault.Invalid, `%s: upgrade your wallet, and redeem it with "dcann vault join CODE", `+
+			`or with "Redeem an invitation" in the browser`, vault.ErrHasFolders.Detail)
+	}
+	if err := ps.Provider.RequireActive(ctx); err != nil {
+		return vault.Place{}, false, err
+	}
+	if err := ps.Moves.allow(ctx, holder.ID, id, r); err != nil {
+		return vault.Place{}, false, err
+	}
+
+	p := rows.Place{Holder: holder.ID, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
+	created = true
+	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+		for _, old := range t.PlacesOf(holder.ID) {
+			if old.ID == id && old.Deleted == "" {
+				p = old
+				created = false
+				return ps.Moves.applyRequest(t, &p, r)
+			}
+		}
+
+		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
+		// customer finds the folder even if the store loses this row.
+		if ps.Moves.Upstream {
+			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
+		}
+		a := t.Account(holder.ID)
+		if err := ps.Invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
+			return err
+		}
+		holder.CopyKeysTo(&a)
+
+		t.Schedule(ps.Now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
+		if err := ps.Moves.applyRequest(t, &p, r); err != nil {
+			return err
+		}
+		return ps.add(t, a, p)
+	})
+	return holderView(&p, holder.Party), created, err
+}
+
+// add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
+func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
+	now := ps.Now()
+	p.Usage = rows.Usage{Places: 1}
+	p.Created = now.Unix()
+
+	// The account's counter numbers the holder's deletions, which are repeated from the journal after a restore. Act makes
+	// that replay skip the deletion of an earlier place at this path.
+	p.Act = a.Counter
+
+	if a.Erasing {
+		return rows.ErrBlocked
+	}
+	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).Admit(t, a, p.Usage); err != nil {
+		return err
+	}
+
+	if c := accounts.ReadCustomer(t, p.Holder); !a.Customer {
+		c.Since = now.UnixMicro()
+		t.Put(rows.PrefixCustomer+string(p.Holder), c)
+	}
+	accounts.SetAway(t, p.Holder, false, now)
+
+	a.Customer = true
+	a.Removed = false
+	a.Live.Add(1, p.Usage)
+	a.Held.Add(1, p.Usage) // Held is Live plus the trash
+	t.PutAccount(p.Holder, a)
+
+	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+	return nil
+}
+
+// Disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
+// form of text.
+func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string, d registry.Disclosure,
+	text string) (vault.Place, error) {
+	var p rows.Place
+	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
+	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
+		var ok bool
+		p, ok = t.PlaceOf(holder.ID, d.Strand.Path)
+		if !ok || p.ID != id {
+			return rows.ErrNotYours
+		}
+
+		// A move to another vault freezes the place. A disclosure unfreezes a place that the record still points to, as
+		// when a recovery has undone the move.
+		if p.InRecord(holder.Record) != nil || strand.In(holder.Record) {
+			p.Frozen = false
+		}
+
+		// The strand cannot be accepted before the record has it, so try again later.
+		if strand.Public && !strand.In(holder.Record) {
+			t.Schedule(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
+		}
+
+		return ps.addDisclosure(t, &p, holder, strand, text)
+	})
+	if err == nil {
+		err = ps.Acceptor.accept(ctx, holder, &p)
+	}
+	return holderView(&p, holder.Party), err
+}
+
+// addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
+//
+// A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
+// recovery. So an old disclosure is kept until the record has lacked its strand for accounts.KeepDeleted, and can no longer be
+// undone.
+func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolved, strand grant.Strand, text string) error {
+	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
+		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
+		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
+	}
+
+	now := ps.Now()
+	kept := p.Strands[:0]
+	for _, s := range p.Strands {
+		switch {
+		case s.In(holder.Record):
+			s.Missing = 0
+			p.Used = true
+		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
+			s.Missing = now.Unix()
+		case now.Sub(time.Unix(s.Missing, 0)) > accounts.KeepDeleted && holder.IsFinal(now):
+			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
+			continue
+		}
+		kept = append(kept, s)
+	}
+	p.Strands = kept
+
+	if len(kept) > maxDisclosures {
+		return grant.Errorf(vault.Quota, "the strand was edited too often: "+
+			"the vault keeps at most %d versions of a strand's description. Try again in four days",
+			maxDisclosures)
+	}
+	t.Put(rows.PrefixPlace+p.Path, p)
+	return nil
+}
+
+// AcceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
+func (ps *Set) AcceptAt(ctx context.Context, path string) error {
+	var p rows.Place
+	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+		return err
+	}
+	return ps.Acceptor.accept(ctx, ps.Parties.GetFresh(ctx, p.Holder), &p)
+}
+
+// Delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
+// holders' places. copied is empty unless the deletion ends a move, which deletes no file at an upstream: see RemoveCopied.
+func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
+	var p rows.Place
+	var keepFolder bool
+	err := ps.Store.View(ctx, func(t *rows.Txn) error {
+		if t.Get(rows.PrefixPlace+path, &p) && p.Deleted != "" {
+			_, hasNewOwner := t.RivalClaim(p.Holder, t.Folder(p.Path))
+			keepFolder = hasNewOwner || t.IsLeftByMove(p)
+		}
+		return nil
+	})
+	if err != nil || p.Holder != holder || p.ID != id || keepFolder {
+		return err
+	}
+	if err := ps.Moves.Folders.AllowDeletion(ctx, p); err != nil {
+		return err
+	}
+
+	if copied != "" && ps.Moves.Upstream {
+		if err := ps.Moves.Folders.CheckLeftovers(ctx, p, copied); err != nil {
+			return err
+		}
+		return ps.remove(ctx, p, journal.ByMove)
+	}
+
+	const byHolder = ""
+	err = ps.remove(ctx, p, byHolder)
+	if !errors.Is(err, files.ErrMayRemain) {
+		return err
+	}
+	if p.Deleted != "" { // the holder has been told, and a wallet needs a success to drop the strand
+		return nil
+	}
+	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
+		"have the files: ask its provider to delete them. Then repeat this step to finish")
+}
+
+// remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, journal.ByMove, or
+// empty if the holder asked.
+func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
+	for {
+		done, err := ps.tryRemove(ctx, p, by)
+		if err != nil {
+			return err
+		}
+		if done && by == journal.ByMove {
+			return nil
+		}
+		if done {
+			return ps.Backend.ClearPlace(ctx, p)
+		}
+	}
+}
+
+// tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
+// attempt, because that grant may not have ended.
+func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
+	var before rows.Account
+	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
+		return false, err
+	}
+
+	endGrants := ps.Grants.RevokeAll
+	if by == journal.ByProvider {
+		endGrants = ps.Grants.EndForProvider
+	}
+	if err := endGrants(ctx, p.Holder, p.Path); err != nil {
+		return false, err
+	}
+
+	err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		a := t.Account(p.Holder)
+		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
+		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
+			entry := journal.NewEntry(current, journal.EntryDelete, "")
+			entry.Version = by // for a place, this field of the journal entry says who deleted it
+			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
+			ps.Trash.DeletePlace(t, current, by)
+		} else if p.Deleted != "" && by == journal.ByMove && !a.Erasing {
+			// An earlier deletion of the place may have failed at the upstream.
+			t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
+		}
+
+		if done && by == journal.ByMove && t.IsLeftByMove(p) {
+			journal.RecordClaim(t, t.ClaimOn(p.Holder, t.Folder(p.Path)), rows.Left, ps.Now())
+		}
+		if by == journal.ByProvider {
+			trash.MarkRemoved(t, p.Holder)
+		}
+		return nil
+	})
+	return done, err
+}
+
+// DropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
+// move.
+func (ps *Set) DropUnused(ctx context.Context, path string) error {
+	var p rows.Place
+	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+		return err
+	}
+
+	if empty, err := ps.Deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
+		return err
+	}
+	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
+		holder := ps.Parties.Get(ctx, p.Holder)
+		err := lookups.RequireProved(holder.WithMaxAge(lookups.MaxProofAge, ps.Now()))
+		if err != nil || p.InRecord(holder.Record) != nil {
+			return err
+		}
+	}
+
+	return ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		current, ok := t.PlaceOf(p.Holder, p.Path)
+		inUse := current.Used || current.From != nil || current.Usage.Files != 0
+		newDisclosure := len(current.Strands) != len(p.Strands)
+		if !ok || inUse || newDisclosure {
+			return nil
+		}
+
+		if !trash.HasDeleted(t, current) { // none of its files is in the trash
+			ps.Trash.DropPlace(t, current)
+			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.Now())
+		}
+		return nil
+	})
+}
+
+// Holdings returns a holder's places and a page of their grants, from one view of the store.
+func (ps *Set) Holdings(ctx context.Context, holder *lookups.Resolved, after string) (vault.Holder, error) {
+	var all vault.Holder
+	list := func(t *rows.Txn) error {
+		ownPlaces := t.PlacesOf(holder.ID)
+
+		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
+		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.Now())}
+		for _, p := range ownPlaces {
+			if p.Deleted != "" {
+				continue
+			}
+
+			shown := holderView(&p, holder.Party)
+
+			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
+			s := p.InRecord(holder.Record)
+			if s == nil && len(p.Strands) > 0 {
+				s = &p.Strands[len(p.Strands)-1]
+			}
+			if s != nil {
+				t.Get(rows.PrefixDisclosure+p.Path+" "+string(s.Digest), &shown.Disclosure)
+			}
+			all.Places = append(all.Places, shown)
+		}
+
+		all.Grants, all.Next = ps.Grants.List(t, holder.ID, after)
+		return nil
+	}
+
+	if err := ps.Guard.ReadVerified(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
+		return vault.Holder{}, err
+	}
+	ps.Grants.ResignEndings(ctx, all.Grants)
+	return all, nil
+}

@@ -1,0 +1,315 @@
+package folders
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/upstream"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file issues invitations, and redeems those that carry existing folders at the upstream. Such a folder follows the rules
+// of AddAt both times.
+
+// MaxInvitedFolders is the most folders in one invitation.
+const MaxInvitedFolders = 16
+
+// Batch asks for invitations, which are stored in one transaction.
+type Batch struct {
+	Requests []accounts.Request
+	Valid    time.Duration
+
+	// Run is a random name that all batches from one reading of a list share. A request's label then is its account, which gets
+	// no invitation while it has an open or a redeemed one.
+	Run string
+
+	// Recover issues nothing. It returns the invitations that an earlier call with these requests has issued.
+	Recover bool
+}
+
+// Invited is the result of one request.
+type Invited struct {
+	accounts.Invitation
+	Code    string // empty unless the invitation has the request's secret
+	Refusal error
+}
+
+// Invite returns a result for each request. A refused request does not affect the others.
+func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
+	if b.Valid <= 0 {
+		return nil, grant.Errorf(vault.Invalid,
+			"the invitation would be valid for %s: expected a positive duration, such as 48h", b.Valid)
+	}
+
+	requests := make([]checkedRequest, len(b.Requests))
+	classes := classNames{}
+	for i, r := range b.Requests {
+		requests[i].Request, requests[i].invalid = ps.normalise(r, classes)
+	}
+	if !b.Recover {
+		if err := ps.checkFolders(ctx, b, requests); err != nil {
+			return nil, err
+		}
+	}
+
+	results := make([]Invited, len(requests))
+	err := ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
+		for i, r := range requests {
+			results[i] = ps.invite(t, b, r)
+		}
+		return nil
+	})
+	return results, err
+}
+
+// checkedRequest is a request with what is known about it before the transaction.
+type checkedRequest struct {
+	accounts.Request
+	invalid error
+	missing string // one of its folders that the upstream lacks
+
+	wasInvited bool // by an earlier run of a list, so its folders are not checked
+}
+
+// checkFolders notes which folders the upstream lacks. It skips the accounts that will get no new invitation.
+func (ps *Set) checkFolders(ctx context.Context, b Batch, requests []checkedRequest) error {
+	if b.Run != "" {
+		err := ps.Store.View(ctx, func(t *rows.Txn) error {
+			for i, r := range requests {
+				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.HasAccount(t, r.Profile.Label)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	finder := ps.Moves.Folders.Vault.NewFinder()
+	checks, ctx := errgroup.WithContext(ctx)
+	checks.SetLimit(8)
+	for i, r := range requests {
+		if r.invalid == nil && !r.wasInvited {
+			checks.Go(func() error { return findMissing(ctx, finder, &requests[i]) })
+		}
+	}
+	return checks.Wait()
+}
+
+func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
+	if r.invalid != nil {
+		return Invited{Refusal: r.invalid}
+	}
+
+	code := r.Code(ps.Provider.ID)
+	switch same, found, err := ps.Invitations.Repeated(t, code, r.Request); {
+	case err != nil:
+		return Invited{Refusal: err}
+	case found:
+		return Invited{Invitation: same, Code: code}
+	case b.Recover:
+		return Invited{}
+	}
+	if b.Run != "" {
+		if earlier, found, err := ps.Invitations.OfAccount(t, r.Request, b.Run); found {
+			return Invited{Invitation: earlier, Refusal: err}
+		}
+	}
+
+	if r.wasInvited {
+		return Invited{Refusal: grant.Errorf(vault.Conflict, "the account's earlier invitation has just ended: run the command again")}
+	}
+	if r.missing != "" {
+		return Invited{Refusal: grant.Errorf(vault.NotFound, "the upstream has no folder %s: check its spelling", r.missing)}
+	}
+	for _, folder := range r.Folders {
+		const anyPassport = ""
+		if err := cmp.Or(ps.checkFree(t, anyPassport, folder.Path), checkUnclaimed(t, anyPassport, folder.Path)); err != nil {
+			return Invited{Refusal: err}
+		}
+	}
+	return Invited{Invitation: ps.Invitations.Issue(t, code, r.Request, b.Valid, b.Run), Code: code}
+}
+
+var secretForm = regexp.MustCompile(`^[a-z0-9]{26,64}$`)
+
+// normalise validates a request, and returns it with its defaults, and with its folders as they are stored.
+func (ps *Set) normalise(r accounts.Request, classes classNames) (accounts.Request, error) {
+	r.Secret = cmp.Or(r.Secret, rows.RandomName())
+	switch {
+	case !secretForm.MatchString(r.Secret):
+		return r, grant.Errorf(vault.Invalid, "the secret is invalid: expected 26 to 64 random characters of a-z and 0-9")
+	case len(r.Folders) > MaxInvitedFolders:
+		return r, grant.Errorf(vault.Invalid, "an invitation can have at most %d folders", MaxInvitedFolders)
+	case len(r.Folders) > 0 && !ps.Moves.Upstream:
+		return r, grant.Errorf(vault.Invalid,
+			"this gate has no upstream, and so no existing folders: set 'upstream', or invite without them")
+	}
+
+	typed := r.Folders
+	r.Folders = nil
+	for _, folder := range typed {
+		folder, err := ps.normaliseFolder(folder, classes)
+		if err != nil {
+			return r, err
+		}
+		for _, other := range r.Folders {
+			if strings.HasPrefix(folder.Path+"/", other.Path+"/") || strings.HasPrefix(other.Path, folder.Path+"/") {
+				return r, grant.Errorf(vault.Invalid, "the folder %s repeats or overlaps with %s: name only one", folder.Path, other.Path)
+			}
+		}
+		r.Folders = append(r.Folders, folder)
+	}
+	return r, r.Profile.Check()
+}
+
+// classNames remembers the names of typed classes. A list repeats a few classes, and each lookup searches the whole vocabulary.
+type classNames map[string]string
+
+func (c classNames) find(typed string) (string, error) {
+	if name, known := c[typed]; known {
+		return name, nil
+	}
+	name, err := input.Classes.Term(typed)
+	if err == nil {
+		c[typed] = name
+	}
+	return name, err
+}
+
+func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accounts.Folder, error) {
+	f := accounts.Folder{Path: strings.Trim(typed.Path, "/"), Strand: cmp.Or(typed.Strand, "files")}
+	if err := cmp.Or(checkFolder(f.Path), CheckID(f.Strand)); err != nil {
+		return f, err
+	}
+	if len(typed.Class) == 0 {
+		return f, grant.Errorf(vault.Invalid, "the folder %s needs a class that describes its data, such as PersonalDocuments", f.Path)
+	}
+
+	for _, word := range typed.Class {
+		class, err := classes.find(word)
+		if err != nil {
+			return f, grant.Errorf(vault.Invalid, "class %.80q: %v", word, err)
+		}
+		if !strings.Contains(class, ":") {
+			class = dpv.PersonalDataPrefix + class
+		}
+		f.Class = append(f.Class, class)
+	}
+	slices.Sort(f.Class)
+	f.Class = slices.Compact(f.Class)
+
+	// A wallet must be able to add the strand, since it learns of the folder only by using up the code.
+	strand := registry.Strand{ID: f.Strand, Provider: ps.Provider.ID, Path: rows.PlacePrefix,
+		Visibility: registry.Granted, Class: f.Class}
+	if _, err := registry.NewDisclosure(strand); err != nil {
+		return f, grant.Errorf(vault.Invalid, "%v", err)
+	}
+	return f, nil
+}
+
+// findMissing asks the upstream for the folders of a request. Their names must match exactly, because a server that ignores
+// case would otherwise give one folder to two customers.
+func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest) error {
+	for _, folder := range r.Folders {
+		found, err := finder.Has(ctx, folder.Path+"/")
+		if err != nil && !errors.Is(err, upstream.ErrPath) {
+			return grant.Errorf(vault.UpstreamFailed, "the gate cannot check that the upstream has the folder %s: %v", folder.Path, err)
+		}
+		if !found {
+			r.missing = folder.Path
+		}
+	}
+	return nil
+}
+
+// Redeem gives a holder the folders of an invitation, either all or none. A repetition by the same holder returns those that
+// the holder still has.
+func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
+	if err := ps.Provider.RequireActive(ctx); err != nil {
+		return redeemed, err
+	}
+	// A store that has gone back may show a used code as open, until the guard has replayed the journal.
+	if err := ps.Guard.ReadVerified(ctx, func() error { return nil }); err != nil {
+		return redeemed, err
+	}
+
+	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+		folders, again, err := ps.Invitations.Redeem(t, holder.ID, r.Invitation)
+		if err == nil && !again {
+			err = ps.assignInvited(t, holder, folders, r.Taken)
+		}
+		if err != nil {
+			return err
+		}
+
+		redeemed.Places = invitedPlaces(t, holder.ID, folders)
+		if len(redeemed.Places) == 0 {
+			return accounts.ErrBadCode
+		}
+		return nil
+	})
+	if err != nil || !ps.Moves.Upstream {
+		return redeemed, err
+	}
+
+	for _, p := range redeemed.Places {
+		ps.Moves.Folders.RecordFolder(ctx, rows.Target{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
+	}
+	return redeemed, nil
+}
+
+// assignInvited gives each folder a place, under an id that is neither taken nor that of another place of the holder.
+func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []accounts.Folder, taken []string) error {
+	a := t.Account(holder.ID)
+	holder.CopyKeysTo(&a)
+	t.PutAccount(holder.ID, a)
+
+	for _, p := range t.PlacesOf(holder.ID) {
+		taken = append(taken, p.ID)
+	}
+	for _, folder := range folders {
+		id := folder.Strand
+		for n := 2; slices.Contains(taken, id); n++ {
+			id = fmt.Sprintf("%.26s-%d", folder.Strand, n)
+		}
+		taken = append(taken, id)
+
+		_, err := ps.assign(t, holder.ID, id, folder.Path)
+		if errors.Is(err, vault.Conflict) { // its text is for the provider, and may name another customer
+			return grant.Errorf(vault.InvitationNeeded, "a folder of this invitation is no longer free: ask the provider for a new one")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// invitedPlaces returns the holder's places that have these folders.
+func invitedPlaces(t *rows.Txn, holder registry.ID, folders []accounts.Folder) (all []vault.InvitedPlace) {
+	for _, folder := range folders {
+		path := folder.Path
+		t.Get(rows.PrefixFolderPath+folder.Path, &path) // replaces a mapped folder by its path
+		if p, ok := t.PlaceOf(holder, path); ok {
+			all = append(all, vault.InvitedPlace{ID: p.ID, Path: p.Path, Class: folder.Class})
+		}
+	}
+	return all
+}

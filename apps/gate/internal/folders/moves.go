@@ -1,0 +1,221 @@
+package folders
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/accounts"
+	"github.com/dcann/dcann/apps/gate/internal/files"
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Moves records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in its place, the
+// strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
+// for it.
+//
+// The wallet asks the new vault for a place, and names the source (From) and the space needed (Room). It tells the old vault
+// the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
+// vault that they have arrived. Cancel undoes To and the freeze.
+type Moves struct {
+	Store        rows.Store
+	Limits       accounts.Limits
+	MaxFileBytes int64
+	Now          func() time.Time
+	Upstream     bool // the gate has an upstream, and so does not count files and bytes
+	Folders      files.UpstreamFolders
+}
+
+// checkEnd validates the source or the destination of a move. member is the field's name, for the error.
+func checkEnd(member string, e vault.End) error {
+	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
+		return grant.Errorf(vault.Invalid, "the field '%s' is invalid: "+
+			"expected a provider's identifier and the path of a folder at that provider",
+			member)
+	}
+	return nil
+}
+
+// CheckMove rejects a request that combines several steps of a move, or lacks a field that its step needs.
+func CheckMove(r vault.PlaceRequest) error {
+	var none vault.End
+	steps := 0
+	for _, given := range []bool{r.Disclosure != "", r.From != none, r.To != none, r.Cancel, r.Arrived} {
+		if given {
+			steps++
+		}
+	}
+
+	needsPath := r.To != none || r.Cancel || r.Arrived
+	switch {
+	case steps > 1:
+		return grant.Errorf(vault.Invalid, "the request may set only one of the fields 'disclosure', 'from', 'to', "+
+			"'cancel' and 'arrived'")
+	case r.Freeze && r.To == none, r.Room != vault.Room{} && r.From == none:
+		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'freeze' needs 'to', "+
+			"and the field 'room' needs 'from'")
+	case needsPath != registry.ValidPath(r.Path):
+		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'path' is required with 'to', "+
+			"'cancel' or 'arrived', and not allowed otherwise")
+	case min(r.Room.Files, r.Room.Bytes, r.Room.Largest) < 0 || max(r.Room.Files, r.Room.Bytes) > 1<<60:
+		return grant.Errorf(vault.Invalid, "the field 'room', the space that a move needs, must have numbers from 0 to 2^60")
+	case r.From != none:
+		return checkEnd("from", r.From)
+	case r.To != none:
+		return checkEnd("to", r.To)
+	}
+	return nil
+}
+
+// applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
+// move, if the holder's quota has room. Any such request unfreezes the place, because a holder who asks for a place is about to
+// write to it.
+func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
+	if r.From != (vault.End{}) {
+		if err := ms.checkRoom(t, *p, r.Room); err != nil {
+			return err
+		}
+
+		// The gate automatically removes a place that is not marked as used. Files that came from elsewhere than this move's
+		// source may have no other copy, so mark the place.
+		hadOtherSource := p.From != nil && *p.From != r.From
+		hasOwnFiles := p.From == nil && p.Usage.Files > 0
+		if hadOtherSource || hasOwnFiles {
+			p.Used = true
+		}
+
+		p.From = &r.From
+		p.To = nil
+		p.Arrived = false
+	}
+
+	p.Frozen = false
+	t.Put(rows.PrefixPlace+p.Path, p)
+	return nil
+}
+
+// checkRoom checks that a place can grow to the size of room. It reserves nothing.
+func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
+	if room.Largest > ms.MaxFileBytes {
+		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
+			ms.MaxFileBytes, room.Largest)
+	}
+	if ms.Upstream {
+		return nil
+	}
+
+	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
+	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).Admit(t, t.Account(p.Holder), growth)
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
+	}
+	return err
+}
+
+// Step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
+// no write is acknowledged after the place is frozen.
+func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
+	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
+		return vault.Place{}, err
+	}
+
+	var p rows.Place
+	err := ms.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+		var ok bool
+		p, ok = t.PlaceOf(holder.ID, r.Path)
+		if !ok || p.ID != id {
+			return rows.ErrNotYours
+		}
+
+		switch {
+		case r.Arrived:
+			p.Arrived = p.From != nil
+		case r.Cancel:
+			p.To = nil
+			p.Frozen = false
+		default:
+			p.To = &r.To
+			p.Frozen = r.Freeze
+		}
+		t.Put(rows.PrefixPlace+p.Path, p)
+		return nil
+	})
+	return holderView(&p, holder.Party), err
+}
+
+// allow refuses a step that starts a move or freezes its source, if the upstream has failed the gate's test. The steps that
+// unfreeze a place or end a move are always allowed.
+func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
+	var none vault.End
+	if !ms.Upstream || r.From == none && r.To == none {
+		return nil
+	}
+
+	var place rows.Place
+	err := ms.Store.View(ctx, func(t *rows.Txn) error {
+		for _, p := range t.PlacesOf(holder) {
+			if p.ID == id && p.Deleted == "" {
+				place = p
+			}
+		}
+		return nil
+	})
+	unfreezes := r.To != none && !r.Freeze && place.Frozen
+	if err != nil || unfreezes {
+		return err
+	}
+	return ms.Folders.AllowMove(ctx, place.Path)
+}
+
+// RemoveCopied deletes files that the holder's wallet has copied to another vault, also from a frozen place, and returns their
+// names. Without an upstream it deletes none, since they go into the trash with their place.
+func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
+	if len(r.Names) > vault.MaxCopied {
+		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
+	}
+
+	var p rows.Place
+	if _, err := ms.Store.Read(ctx, rows.PrefixPlace+r.Path, &p); err != nil {
+		return nil, err
+	}
+	if !p.BelongsTo(holder) || p.ID != id {
+		return nil, rows.ErrNotYours
+	}
+	if !ms.Upstream {
+		return nil, nil
+	}
+
+	if err := ms.Folders.AllowDeletion(ctx, p); err != nil {
+		return nil, err
+	}
+	return r.Names, ms.Folders.RemoveCopied(ctx, p, r.Names)
+}
+
+// Writable checks that a target's place exists and is not frozen.
+func (ms *Moves) Writable(ctx context.Context, at rows.Target) error {
+	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
+}
+
+// holderView returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
+func holderView(p *rows.Place, holder grant.Party) vault.Place {
+	state := vault.Waiting
+	if holder.Record == nil {
+		state = vault.Unknown
+	} else if p.InRecord(holder.Record) != nil {
+		state = vault.Ready
+	}
+
+	shown := vault.Place{ID: p.ID, Path: p.Path, State: state, Arrived: p.Arrived, Frozen: p.Frozen, Used: p.Used}
+	if p.From != nil {
+		shown.From = *p.From
+	}
+	if p.To != nil {
+		shown.To = *p.To
+	}
+	return shown
+}

@@ -1,0 +1,161 @@
+package folders
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/apps/gate/internal/lookups"
+	"github.com/dcann/dcann/apps/gate/internal/ownership"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/gate/internal/storewalk"
+	"github.com/dcann/dcann/registry"
+)
+
+// Reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
+// voids the key's acceptances, and lookups then show no endpoint for those strands.
+//
+// One pass visits all places. A place that fails, as when its holder's country is unreachable, gets a row under
+// rows.PrefixUnaccepted, and a second pass retries these.
+type Reacceptor struct {
+	Store     rows.Store
+	Parties   *lookups.Resolver
+	Provider  *lookups.Provider
+	Acceptor  *Acceptor
+	Ownership *ownership.Claim
+}
+
+const (
+	reacceptPass    = "acceptances"
+	reacceptWorkers = 8
+)
+
+// theftsOf returns a text that changes with each report of a stolen key, or "" if there was none.
+func theftsOf(ring registry.Keyring) string {
+	var thefts []string
+	for _, key := range ring {
+		if key.Stolen {
+			thefts = append(thefts, fmt.Sprintf("%s %s %d", key.ID, key.Key, key.Until))
+		}
+	}
+	if thefts == nil {
+		return ""
+	}
+	return rows.Alias(thefts...)
+}
+
+// Passes returns the pass over all places, and the pass that retries its failures.
+func (r *Reacceptor) Passes() []storewalk.Pass {
+	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
+	all.Stages = func(string) []storewalk.Stage {
+		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixHolderPlace, r.visit)}
+	}
+	all.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
+		if thefts := theftsOf(r.Parties.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
+			return thefts, nil
+		}
+		return "", nil
+	}
+
+	failed := storewalk.Pass{Name: "failed-acceptances", Poll: time.Minute, Hold: r.hold}
+	failed.Stages = func(string) []storewalk.Stage {
+		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixUnaccepted, r.visit)}
+	}
+	failed.Due = func(ctx context.Context, _ storewalk.Row) (string, error) {
+		if found, err := r.Store.HasRows(ctx, rows.PrefixUnaccepted); !found {
+			return "", err
+		}
+		return rows.RandomName(), nil
+	}
+	return []storewalk.Pass{all, failed}
+}
+
+// hold returns why the gate may not sign acceptances, as while it still has the stolen key.
+func (r *Reacceptor) hold(ctx context.Context) error {
+	if err := r.Ownership.Hold(ctx); err != nil {
+		return err
+	}
+	return r.Provider.RequireActive(ctx)
+}
+
+// visit handles a page of rows whose keys are passport + "/" + path.
+func (r *Reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	var workers errgroup.Group
+	workers.SetLimit(reacceptWorkers)
+	for _, e := range page {
+		workers.Go(func() error { return r.visitPlace(ctx, e.Key) })
+	}
+	return workers.Wait()
+}
+
+func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
+	passport, path, _ := strings.Cut(key, "/")
+	failure := r.accept(ctx, path)
+	failedBefore, err := r.Store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
+	if err != nil || failedBefore == (failure != nil) {
+		return err
+	}
+
+	if failure != nil {
+		r.Acceptor.Log.Warn("a public strand could not be accepted again: the gate will retry", "error", failure)
+	}
+	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
+		if failure == nil {
+			t.Delete(rows.PrefixUnaccepted + key)
+		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise it was erased meanwhile
+			t.Put(rows.PrefixUnaccepted+key, true)
+		}
+		return nil
+	})
+}
+
+// accept submits an acceptance for the place at a path, if it has a public strand without a valid one.
+func (r *Reacceptor) accept(ctx context.Context, path string) error {
+	var p rows.Place
+	if found, err := r.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+		return err
+	}
+	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Public }) {
+		return nil
+	}
+
+	holder := *r.Parties.FindInPass(ctx, p.Holder)
+	if err := lookups.RequireProved(holder.Party); err != nil || holder.Gone() {
+		return err
+	}
+
+	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
+	if holder.Home != r.Provider.ID.Country() {
+		both, err := r.Parties.FindWithProviders(ctx, p.Holder)
+		if err != nil {
+			return err
+		}
+		holder.Strands = both.Strands
+	}
+	return r.Acceptor.accept(ctx, &holder, &p)
+}
+
+// Warnings returns the lines for gate.Gate.Checks. own is the provider's record.
+func (r *Reacceptor) Warnings(ctx context.Context, own *lookups.Resolved) []string {
+	thefts := theftsOf(own.OrgKeyring)
+	if thefts == "" {
+		return nil
+	}
+
+	var row storewalk.Row
+	_, readErr := r.Store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
+	failed, scanErr := r.Store.HasRows(ctx, rows.PrefixUnaccepted)
+	const prefix = "a sign key was reported as stolen, and "
+	switch {
+	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.Running():
+		return []string{prefix + "the gate has not yet accepted all public strands again: lookups may show no endpoint for them"}
+	case failed:
+		return []string{prefix + "some public strands could not be accepted again: the gate retries every minute, and its log has the causes"}
+	}
+	return nil
+}

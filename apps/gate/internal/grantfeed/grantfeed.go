@@ -1,0 +1,230 @@
+package grantfeed
+
+import (
+	"context"
+	"log/slog"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/grants"
+	"github.com/dcann/dcann/apps/gate/internal/rollback"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Feed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
+//
+// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need
+// a registry, which a write must not wait for. So a write only marks the change, in a rows.PrefixUncounted row with the key
+// "<folder's path> <grant's name>" (rows/subscriptions.go). count later checks the grant, and adds the marks to its count.
+type Feed struct {
+	Store  rows.Store
+	Guard  *rollback.Guard
+	Access *grants.Checker
+	Now    func() time.Time
+	Log    *slog.Logger
+}
+
+// CountMarked is the background task for one rows.PrefixUncounted row. After a failure the row stays, and CountAll retries it.
+func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) {
+	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
+		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
+	}
+	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
+}
+
+// CountAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
+func (nf *Feed) CountAll(ctx context.Context) error {
+	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
+}
+
+// count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
+// them for later if that cannot be decided now.
+func (nf *Feed) count(ctx context.Context, key string) error {
+	path, name, _ := strings.Cut(key, " ")
+	const noTokenKey, noAction = "", "" // check only that the grant is valid
+	a, refusal := nf.Access.Authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
+	reason := grant.ReasonOf(refusal)
+	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
+		return refusal
+	}
+	undecided := reason == grant.Paused || reason == grant.PassportMoving || reason == grant.Unverifiable
+	if undecided || vault.Temporary(refusal) {
+		return nil
+	}
+
+	var row rows.Grant
+	if _, err := nf.Store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
+		return err
+	}
+	return nf.Store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+		var n int64
+		if !t.Get(rows.PrefixUncounted+key, &n) {
+			return nil
+		}
+
+		t.Delete(rows.PrefixUncounted + key)
+		if refusal == nil && nf.Access.Recheck(t, a) == nil {
+			nf.addChanges(t, a.Name, row.Content.Grantee.ID, n)
+		}
+		return nil
+	})
+}
+
+// addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
+func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
+	t.Lock(string(grantee))
+	list := rows.PrefixChangeList + string(grantee)
+	var row rows.ChangeCount
+	if t.Get(rows.PrefixChangeCount+string(name), &row) {
+		t.Delete(list + "/" + row.Cursor)
+	}
+
+	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
+	t.Put(rows.PrefixChangeCount+string(name), row)
+	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
+	t.Notify(grantee)
+}
+
+// Cursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
+// the cursor was issued. A cursor from GET dcann/receipts is valid too, and has only the first part.
+type Cursor struct{ receipt, change, restored string }
+
+var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
+
+// ParseCursor parses the query parameter "after", which may be empty.
+func ParseCursor(text string) (Cursor, error) {
+	m := newsCursorPattern.FindStringSubmatch(text)
+	if m == nil {
+		return Cursor{}, grant.Errorf(vault.Invalid,
+			"the query parameter 'after' is invalid: expected the value of the field 'next' from the previous page")
+	}
+	return Cursor{m[1], m[2], m[3]}, nil
+}
+
+// maxChanges limits the changes in a page. A company stores them all before it fetches the next page, which may have a
+// revocation.
+const maxChanges = 100
+
+// List returns the page of a grantee's news that follows a cursor. After a loss the feed starts from the beginning, because
+// a client may then drop its copy. With shortRewind, it goes back only to the span that may be lost, if that is known.
+func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
+	receipts := rows.PrefixReceipt + string(grantee)
+	changed := rows.PrefixChangeList + string(grantee)
+	read := func(t *rows.Txn) error {
+		cursor := after
+		restored := strconv.FormatInt(nf.Guard.LastRestore(), 10)
+		var newest int64
+		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
+
+		restoredSince := cursor.restored != "" && cursor.restored != restored
+		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
+		changeLost := cursor.change > rows.TimeKey(time.UnixMicro(newest))
+		n = vault.News{Reset: restoredSince || receiptLost || changeLost}
+
+		switch {
+		case restoredSince && shortRewind:
+			cursor = rewind(t, grantee, cursor, receiptLost)
+			cursor.change = min(cursor.change, rows.TimeKey(time.UnixMicro(newest)))
+		case n.Reset:
+			cursor = Cursor{}
+		}
+
+		// Clients take a page with Reset for the beginning of each grant's receipts, and would report gaps. So a page that
+		// goes back only part of the way has nothing but the cursor.
+		if n.Reset && cursor.receipt != "" {
+			n.Next = cursor.receipt + "." + cursor.change + "." + restored
+			n.More = true
+			return nil
+		}
+
+		for _, e := range rows.Scan[string](t, receipts+"/", cursor.receipt, rows.PageSize) {
+			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
+			cursor.receipt = e.Key
+			if origin, ok := originOf(t, e.Value); ok {
+				n.Origins = append(n.Origins, origin)
+			}
+		}
+
+		for _, e := range rows.Scan[vault.Change](t, changed+"/", cursor.change, maxChanges) {
+			n.Changed = append(n.Changed, e.Value)
+			cursor.change = e.Key
+		}
+
+		n.Next = cursor.receipt + "." + cursor.change + "." + restored
+		n.More = len(n.Receipts) == rows.PageSize || len(n.Changed) == maxChanges
+		return nil
+	}
+
+	err := nf.Guard.ReadVerified(ctx, func() error { return nf.Store.View(ctx, read) })
+	return n, err
+}
+
+// clockMargin is how far the clock that dates receipts after a restore may be behind the one that dated the lost span.
+const clockMargin = time.Minute
+
+// rewind moves a cursor from before a restore back to the last receipt before the span that the store has lost since. The
+// cursor must name a receipt that exists, or the next page would be a Reset too.
+func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor {
+	known, _ := strconv.ParseInt(c.restored, 10, 64)
+	from, lost := rollback.ReadHistory(t).LostAfter(known)
+	if !lost && !receiptLost {
+		return c
+	}
+	if !lost { // a migration loses only the receipts of revocations at the read-only gate
+		var storeRow rows.Gate
+		t.Get(rows.KeyGate, &storeRow)
+		from = time.UnixMicro(storeRow.Migrated).Unix()
+	}
+
+	// The restore that the cursor knows may itself be lost. If it used an older backup than this store did, the grantee has
+	// never seen some older receipts.
+	if receiptLost && from <= known {
+		return Cursor{}
+	}
+
+	start := time.Unix(from, 0)
+	if receiptLost {
+		start = start.Add(-clockMargin)
+	}
+
+	back := Cursor{change: min(c.change, rows.TimeKey(start))}
+	if last := grants.ReceiptsBefore(t, grantee, start.UnixMicro(), 1); len(last) > 0 {
+		back.receipt = min(c.receipt, last[0].Key)
+	}
+	return back
+}
+
+// maxRenewals limits how many replaced grants originOf follows.
+const maxRenewals = 32
+
+// originOf helps a company to recognise a revoked grant that it knows only under an older name. A grant can replace an
+// earlier one, which can replace another. originOf follows this chain back from the grant that the receipt revokes. If the
+// chain leads to a grant that this vault does not have, as after a move from another vault, it returns that link.
+func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
+	r, err := grant.ParseReceipt(receipt)
+	var row rows.Grant
+	if err != nil || r.Event != grant.EventRevoked || !t.Get(rows.PrefixGrant+string(r.Grant), &row) {
+		return vault.Origin{}, false
+	}
+
+	for range maxRenewals {
+		c := row.Content
+		if c.Iss == "" || c.Replaces == "" { // the holder was erased, or the chain began at this vault
+			break
+		}
+		row = rows.Grant{}
+		if !t.Get(rows.PrefixGrant+string(c.Replaces), &row) {
+			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
+		}
+		if c.Succeeds(c.Replaces, &row.Content) != nil { // not a valid replacement
+			break
+		}
+	}
+	return vault.Origin{}, false
+}

@@ -1,0 +1,183 @@
+package grantfeed
+
+import (
+	"bytes"
+	"context"
+	"encoding/json/v2"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/bounded"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
+	noticeTimeout        = 10 * time.Second       // for one request
+	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
+	day                  = 24 * time.Hour         // how long a notice is retried, and how long a 404 counts
+	maxConcurrentNotices = 256                    // concurrent requests
+	maxSkipped           = 100_000                // addresses in skipUntil
+)
+
+// Notifier posts a notice to a company when the gate has news for it, such as a revocation (apps/DESIGN.md, section 7).
+// The notice names only the provider, and the company then fetches the news. The notifier keeps nothing in the store, so a
+// restart loses the queued notices. Companies also poll, which covers that case.
+type Notifier struct {
+	record   func(context.Context, registry.ID) grant.Party
+	provider registry.ID
+	now      func() time.Time
+	log      *slog.Logger
+
+	public, local http.RoundTripper              // local also reaches localhost, for test countries
+	sending       chan struct{}                  // a semaphore for requests
+	skipUntil     bounded.Map[string, time.Time] // by address: no notices until this time, after a 404
+}
+
+// NotifierOptions are the settings of a notifier.
+type NotifierOptions struct {
+	Provider  registry.ID
+	Transport http.RoundTripper // gate.Config.NoticeTransport
+	Now       func() time.Time
+	Log       *slog.Logger
+}
+
+// NewNotifier returns a notifier that finds a company's domain with record. The caller must call Close.
+func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) grant.Party) *Notifier {
+	return &Notifier{
+		record:    record,
+		provider:  c.Provider,
+		now:       c.Now,
+		log:       c.Log,
+		public:    c.Transport,
+		local:     fetch.WithLocalhost(c.Transport),
+		sending:   make(chan struct{}, maxConcurrentNotices),
+		skipUntil: bounded.NewMap[string, time.Time](maxSkipped),
+	}
+}
+
+// Close frees the notifier's connections.
+func (n *Notifier) Close() {
+	(&http.Client{Transport: n.local}).CloseIdleConnections()
+}
+
+// Deliver sends a notice to a company, and retries with exponential backoff for a day. The channel news signals that there
+// is more to tell. A signal restarts the day and cuts the backoff short, so a company that is back up learns of the next
+// revocation at once.
+func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan struct{}) {
+	until := n.now().Add(day)
+	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
+		select {
+		case <-news: // this attempt covers the news
+			until = n.now().Add(day)
+		default:
+		}
+
+		retryAfter, err := n.send(ctx, registry.ID(company))
+		if err == nil {
+			timeutil.Sleep(ctx, noticeGap)
+			return
+		}
+		if n.now().After(until) {
+			n.log.Info("a company has not accepted any notification for a day", "company", company, "error", err)
+			return
+		}
+
+		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
+		minPause := min(max(retryAfter, time.Second), longestRetry)
+		if !timeutil.Sleep(ctx, minPause) {
+			return
+		}
+		select {
+		case <-news:
+			until = n.now().Add(day)
+		case <-time.After(pause - minPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// send makes one attempt. After an error, the caller may retry once retryAfter has passed.
+func (n *Notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
+	p := n.record(ctx, company)
+	if p.Unproved != nil { // the registry gave no proof of the company's record
+		return p.Unproved.RetryAfter, p.Unproved
+	}
+	address := noticeAddress(p)
+	if until, _ := n.skipUntil.Get(address); address == "" || n.now().Before(until) {
+		return 0, nil
+	}
+
+	select {
+	case n.sending <- struct{}{}:
+		defer func() { <-n.sending }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+
+	answer, err := n.post(ctx, company, address)
+	switch {
+	case err != nil:
+		return 0, err
+	case answer.StatusCode == http.StatusNotFound:
+		n.skipUntil.Set(address, n.now().Add(day))
+	case answer.StatusCode/100 != 2:
+		return vault.RetryAfter(answer.Header), fmt.Errorf("the notice was not delivered: %s answered with HTTP status %d",
+			address, answer.StatusCode)
+	}
+	return 0, nil
+}
+
+// post sends the request. It follows no redirect, and does not read the response body.
+func (n *Notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
+	defer cancel()
+	body, err := json.Marshal(vault.Notice{Provider: n.provider})
+	if err != nil {
+		return nil, err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", wire.TypeJSON)
+
+	transport := n.public
+	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() { // both are test countries
+		transport = n.local
+	}
+
+	answer, err := transport.RoundTrip(r)
+	if err == nil {
+		answer.Body.Close()
+	}
+	return answer, err
+}
+
+// noticeAddress returns the URL for a company's notices, or "". The company must be active, because only its accreditation
+// proves its domain. Names that RFC 2606 reserves have no public address, so they are skipped without a DNS query.
+func noticeAddress(p grant.Party) string {
+	if p.Record == nil || p.OrgStatus != registry.OrgActive {
+		return ""
+	}
+
+	switch domain := p.Record.Domain; {
+	case domain == "" || slices.Contains([]string{".example", ".invalid", ".test"}, path.Ext(domain)):
+		return ""
+	case strings.HasPrefix(domain, "localhost:"):
+		return "http://" + domain + vault.PathNotices
+	default:
+		return "https://" + domain + vault.PathNotices
+	}
+}

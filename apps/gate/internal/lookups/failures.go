@@ -1,0 +1,44 @@
+package lookups
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/internal/errtext"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file remembers why a registry gives no proof. The resolver's result does not tell while it is served from the cache.
+
+// ErrUnknownLog keeps the reason of an outage, because clients must not take their grants for ended.
+var ErrUnknownLog = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
+	Detail: "the vault's trust file lacks the registry's current log: its provider must install the new trust file"}
+
+// recordFetch takes the calls of resolver.Options.OnFetch.
+func (ps *Resolver) recordFetch(country registry.Country, failure *resolver.Error) {
+	if failure == nil || failure.Kind == resolver.Absent {
+		ps.failures.Delete(country)
+		return
+	}
+	ps.failures.Store(country, new(*failure))
+}
+
+// lastFailure returns why the last fetch from a country has failed, or nil.
+func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
+	stored, _ := ps.failures.Load(country)
+	failure, _ := stored.(*resolver.Error)
+	return failure
+}
+
+// WithCause completes an error that is worded for clients, so that the operator learns why the record id is unproved.
+func (ps *Resolver) WithCause(id registry.ID, err error) error {
+	failure := ps.lastFailure(id.Country())
+	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)
+	if failure == nil || !lacksProof {
+		return err
+	}
+	return fmt.Errorf("%w (the cause: %s)", err, errtext.ForOperator(failure))
+}

@@ -1,0 +1,250 @@
+package lookups
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Provider tracks the registry record of the organisation that runs the gate, and signs in its name. The record gives the
+// gate its identity: its URL (the OAuth issuer) and the id of its key. The record counts only if it is proved, that is, if the
+// registry has sent a valid proof of it. A provider is active once the registry has accredited it.
+type Provider struct {
+	Store   rows.Store
+	Parties *Resolver
+	Now     func() time.Time
+	Log     *slog.Logger
+
+	ID        registry.ID
+	Key       jws.Signer        // at the start
+	KeyID     string            // as configured; may be empty
+	ReloadKey func() jws.Signer // gate.Config.ReloadKey
+	self      atomic.Pointer[ProvedIdentity]
+
+	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
+	rotation   atomic.Pointer[rotationCheck]
+
+	watchedOrgStatus registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
+}
+
+// ProvedIdentity is an identity with its parsed URLs. It is immutable.
+type ProvedIdentity struct {
+	rows.Identity
+	signer  jws.Signer // the private half of Key
+	issuers []Issuer   // the present one, and then the former one if there is any
+	asOf    time.Time  // of the proof that it comes from; zero if it comes from the store
+}
+
+func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) *ProvedIdentity {
+	self := &ProvedIdentity{Identity: stored, signer: signer, issuers: []Issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
+	self.Base = self.issuers[0].Base
+	if stored.Former != "" {
+		self.issuers = append(self.issuers, parseIssuer(stored.Former))
+	}
+	return self
+}
+
+// Identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
+func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
+
+// ResumeIdentity sets the identity that the gate stored in its last run. Any proof replaces it.
+func (pv *Provider) ResumeIdentity(last rows.Identity) {
+	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
+}
+
+// LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
+func (pv *Provider) LastRecord() *Resolved { return pv.lastProved.Load() }
+
+// EarliestNow returns the earlier of the gate's clock and the time of the provider's last proof, or rows.AtOnce before
+// the first proof. Whatever is destroyed when its time has come goes by this time, so one wrong clock destroys nothing.
+// It does not wait for a registry.
+func (pv *Provider) EarliestNow() time.Time {
+	p := pv.LastRecord()
+	if p == nil || p.asOf.IsZero() {
+		return rows.AtOnce
+	}
+	if now := pv.Now(); now.Before(p.asOf) {
+		return now
+	}
+	return p.asOf
+}
+
+// LatestNow returns the later of those two times. A period in the trash starts then, so a clock that is behind does not
+// shorten it.
+func (pv *Provider) LatestNow() time.Time {
+	now := pv.Now()
+	if p := pv.LastRecord(); p != nil && p.asOf.After(now) {
+		return p.asOf
+	}
+	return now
+}
+
+// RequireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
+func (pv *Provider) RequireIdentity(ctx context.Context) error {
+	if _, err := pv.Record(ctx); pv.Identity() == nil {
+		return err
+	}
+	return nil
+}
+
+// Record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
+// provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
+func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
+	p := pv.Parties.Get(ctx, pv.ID)
+	if p.Unproved != nil {
+		return p, p.Unproved
+	}
+	if pv.lastProved.Load() != p {
+		pv.lastProved.Store(p)
+	}
+
+	err := pv.updateIdentity(ctx, p)
+	if err == nil && !p.ActiveProvider() {
+		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.ID, p.OrgStatus)
+	}
+	if err != nil {
+		return &Resolved{ID: p.ID}, err
+	}
+	return p, nil
+}
+
+// Watch refreshes the provider's record. While the provider's accreditation is pending it bypasses the cache, so that a new
+// gate serves within seconds of the accreditation. So it does while a reloaded key waits for the record. It logs the provider's
+// first status, and each change. Only one goroutine may call it.
+func (pv *Provider) Watch(ctx context.Context) {
+	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
+		pv.Parties.GetFresh(ctx, pv.ID)
+	}
+	_, _ = pv.Record(ctx)
+
+	p := pv.LastRecord()
+	if p == nil {
+		return
+	}
+	if p.OrgStatus != pv.watchedOrgStatus {
+		pv.watchedOrgStatus = p.OrgStatus
+		pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.OrgStatus))
+	}
+	pv.checkRotationKeys(ctx, p)
+}
+
+// RequireActive returns an error unless the provider is proved to be active now.
+func (pv *Provider) RequireActive(ctx context.Context) error {
+	p, err := pv.Record(ctx)
+	if err != nil {
+		return err
+	}
+	return RequireProved(p.WithMaxAge(MaxProofAge, pv.Now()))
+}
+
+// updateIdentity takes the issuer and the id of the gate's key from the provider's record, and stores them if they have
+// changed.
+func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
+	if p.Record == nil || len(p.Record.Endpoints) == 0 {
+		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.ID)
+	}
+
+	// A key that the record does not list yet must not stop the gate, so the one in use stays until then.
+	signer := pv.wantedKey()
+	keyIndex := pv.indexOf(signer, p.Record)
+	if keyIndex < 0 {
+		signer = pv.keyInUse()
+		keyIndex = pv.indexOf(signer, p.Record)
+	}
+	if keyIndex < 0 {
+		return grant.Errorf(grant.ProviderInactive, "the record of %s does not list the gate's key %s as a current sign key, "+
+			"or lists it under another key id",
+			p.ID, signer.Public().Multikey())
+	}
+
+	listed := p.Record.Keys[keyIndex]
+	next := rows.Identity{Issuer: p.Record.Endpoints[0].URL, Key: listed.Key, KeyID: listed.ID}
+	if p.former.URL != "" {
+		next.Former = p.former.URL
+		next.FormerUntil = p.former.Replaced.Millis().Add(formerIssuerLife)
+	}
+	if !pv.replaceIdentity(next, signer, p.asOf) {
+		return nil
+	}
+
+	err := pv.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		t.Put(rows.KeyIdentity, &pv.Identity().Identity)
+		return nil
+	})
+	if err != nil {
+		pv.Log.Error("the gate's own URL and identity could not be stored", "error", err)
+	}
+	return nil
+}
+
+// replaceIdentity reports whether it has changed the identity. It ignores an older proof, which a concurrent request may hold.
+func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf time.Time) bool {
+	for {
+		old := pv.self.Load()
+		if old != nil {
+			next.Base = old.Base // follows from the issuer, so it takes no part in the comparison
+			if old.Identity == next || asOf.Before(old.asOf) {
+				return false
+			}
+		}
+		if !pv.self.CompareAndSwap(old, newProvedIdentity(next, signer, asOf)) {
+			continue
+		}
+
+		if old != nil && old.Issuer != next.Issuer {
+			pv.Log.Info("gate URL changed", "issuer", next.Issuer, "former_issuer", old.Issuer)
+		}
+		if old != nil && old.Key != next.Key {
+			pv.Log.Info("signing key changed", "key_id", next.KeyID, "former_key_id", old.KeyID)
+		}
+		return true
+	}
+}
+
+// Signer returns the key that signs for the provider. Call it only once the identity is known.
+func (pv *Provider) Signer() grant.Signer {
+	self := pv.self.Load()
+	return grant.Signer{ID: pv.ID, KeyID: self.KeyID, Key: self.signer}
+}
+
+// indexOf returns the index of a current key in the provider's record, or -1.
+func (pv *Provider) indexOf(signer jws.Signer, record *registry.Record) int {
+	key := signer.Public().Multikey()
+	return slices.IndexFunc(record.Keys, func(k registry.Key) bool {
+		return k.Key == key && k.Retired == nil && (pv.KeyID == "" || pv.KeyID == k.ID)
+	})
+}
+
+func (pv *Provider) wantedKey() jws.Signer {
+	if pv.ReloadKey == nil {
+		return pv.Key
+	}
+	return pv.ReloadKey()
+}
+
+func (pv *Provider) keyInUse() jws.Signer {
+	if self := pv.self.Load(); self != nil {
+		return self.signer
+	}
+	return pv.Key
+}
+
+func (pv *Provider) awaitsKey() bool {
+	return pv.wantedKey().Public().Multikey() != pv.keyInUse().Public().Multikey()
+}
+
+// KeyWarnings says if the record does not list a reloaded key.
+func (pv *Provider) KeyWarnings() []string {
+	if !pv.awaitsKey() {
+		return nil
+	}
+	return []string{"the signing key was replaced, but the provider's record does not list the new one, or lists it under another " +
+		"ID than the setting 'sign-key' names. The earlier key is in use until a restart: see dcann org update --help"}
+}

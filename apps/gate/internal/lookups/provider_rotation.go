@@ -1,0 +1,75 @@
+package lookups
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file notices when the provider's rotation keys change. Whoever has those keys controls the provider's identity, and a
+// theft can be undone only for a few days. The gate compares the record with its own past, so it needs no stored state, and also
+// notices a change that was made while it was down.
+
+const (
+	// rotationWatch is for how long a change is reported. It is the default recovery window of a registry.
+	rotationWatch = 72 * time.Hour
+
+	// rotationCheckEvery is how often an unchanged record is compared again, so that the warning ends.
+	rotationCheckEvery = 10 * time.Minute
+)
+
+// RotationWarning describes a change of the provider's rotation keys.
+const RotationWarning = "the provider's rotation keys have changed in the last 72 hours. If you did not change them, " +
+	"undo that now with a stronger key: see dcann passport recover --help"
+
+// rotationCheck is the result of one comparison.
+type rotationCheck struct {
+	seq     uint64
+	at      time.Time
+	changed bool
+}
+
+// RotationKeysChanged reports whether the provider's rotation keys differ from those of 72 hours ago.
+func (pv *Provider) RotationKeysChanged() bool {
+	last := pv.rotation.Load()
+	return last != nil && last.changed
+}
+
+// checkRotationKeys keeps the last result if the registry gives no proof.
+func (pv *Provider) checkRotationKeys(ctx context.Context, p *Resolved) {
+	now := pv.Now()
+	last := pv.rotation.Load()
+	if p.Record == nil || last != nil && last.seq == p.seq && now.Sub(last.at) < rotationCheckEvery {
+		return
+	}
+
+	check := &rotationCheck{seq: p.seq, at: now}
+	if then := now.Add(-rotationWatch); p.seq > 0 && p.Updated.After(then) {
+		earlier, err := pv.Parties.rotationKeysAt(ctx, pv.ID, then)
+		if err != nil {
+			return
+		}
+		check.changed = !slices.Equal(earlier, p.Record.Rotation)
+	}
+	pv.rotation.Store(check)
+}
+
+// rotationKeysAt returns a record's rotation keys at a time. If it was not active then, they are those of its first version.
+func (ps *Resolver) rotationKeysAt(ctx context.Context, id registry.ID, t time.Time) ([]jws.Multikey, error) {
+	ctx, cancel := context.WithTimeout(ctx, resolver.GenerousTimeout)
+	defer cancel()
+
+	r, err := ps.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Time: registry.MillisOf(t)})
+	if errors.Is(err, resolver.Absent) || errors.Is(err, resolver.Gone) {
+		r, err = ps.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Version: id.Create()})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.Content().Rotation, nil
+}

@@ -1,2 +1,0 @@
-// Package news tells companies of new receipts, and of file changes under their grants. Start reading at Feed.
-package news

@@ -1,2 +1,0 @@
-// Package places creates, moves and removes places. A place is the folder of one strand of a holder. Start reading at Set.
-package places

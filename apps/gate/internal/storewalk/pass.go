@@ -1,0 +1,211 @@
+package storewalk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/registry"
+)
+
+// Pass is routine work that walks a whole store (DESIGN.md, "Routine work"). In the background it is paced, keeps its
+// position across a restart, and runs at one gate of a store at a time. Every part of it must be idempotent.
+type Pass struct {
+	Name string
+	Poll time.Duration // how often the gate asks whether the pass is due
+
+	// Due returns what the next run is for, such as a month, or "" if none is needed. last describes the last run.
+	Due    func(ctx context.Context, last Row) (goal string, _ error)
+	Stages func(goal string) []Stage
+	Hold   func(context.Context) error // the pass waits while this fails; may be nil
+}
+
+// Stage is one walk of a pass. It begins after a position, which is empty or a prefix of one that it has given to step.
+type Stage func(ctx context.Context, after string, step StepFunc) error
+
+// StepFunc reports that a stage has visited more items, and has finished all work up to a position.
+type StepFunc func(after string, items int) error
+
+const (
+	passPause = 100 * time.Millisecond // for each rows.PageSize items
+	passSave  = 10 * time.Second       // between two saves of the position
+
+	// positionChars is how much of a position is stored. It is too little to identify a passport, which may get erased.
+	positionChars = 21
+)
+
+// Row is the state of the current or last run of a pass.
+type Row struct {
+	Goal            string
+	Began, Finished int64 // Finished is 0 during the run
+	Stage           int
+	After           string
+	Items           int64
+	Lease           rows.Lease
+}
+
+// FailClosed makes the pass begin again if its row is damaged.
+func (r *Row) FailClosed() { *r = Row{} }
+
+// Running reports whether a run has begun and not finished.
+func (r Row) Running() bool { return r.Goal != "" && r.Finished == 0 }
+
+// RunStages runs stages at full speed, and stores no position.
+func RunStages(ctx context.Context, stages []Stage) error {
+	for _, run := range stages {
+		if err := run(ctx, "", func(string, int) error { return ctx.Err() }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Pause waits after a page of rows. It is for a walk that no Runner paces, because a client waits for its result.
+func Pause(ctx context.Context) error {
+	timeutil.Sleep(ctx, passPause)
+	return ctx.Err()
+}
+
+// Walk returns a stage that calls visit for each page of the rows with a prefix.
+func Walk(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.Raw]) error) Stage {
+	return func(ctx context.Context, after string, step StepFunc) error {
+		for {
+			page, err := rows.Page[rows.Raw](ctx, s, prefix, after, rows.PageSize)
+			if err != nil || len(page) == 0 {
+				return err
+			}
+
+			if err := visit(ctx, page); err != nil {
+				return err
+			}
+			after = page[len(page)-1].Key
+			if err := step(after, len(page)); err != nil || len(page) < rows.PageSize {
+				return err
+			}
+		}
+	}
+}
+
+// Runner runs one pass in the background. It is not safe for concurrent use.
+type Runner struct {
+	Pass
+	Store   rows.Store
+	Journal string // the id of this gate's journal
+	Now     func() time.Time
+
+	// Polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
+	Polling chan struct{}
+
+	row, stored Row       // as it is, and as this gate last saw it in the store
+	retryAt     time.Time // after a failed run
+}
+
+var errPassYields = errors.New("the pass is on hold, or another gate has taken it over")
+
+// Resume continues the pass, or begins it if it is due. It returns when the pass has ended or failed.
+func (r *Runner) Resume(ctx context.Context) error {
+	if time.Now().Before(r.retryAt) {
+		return nil
+	}
+
+	r.Polling <- struct{}{}
+	claimed, err := r.claim(ctx)
+	<-r.Polling
+
+	if claimed {
+		err = r.run(ctx)
+	}
+	if err == nil || errors.Is(err, errPassYields) {
+		return nil
+	}
+
+	if claimed { // let a gate that does not have this fault take over
+		r.row.Lease = rows.Lease{}
+		_ = r.write(ctx) // otherwise the lease expires
+		r.retryAt = time.Now().Add(2 * r.Poll)
+	}
+	return fmt.Errorf("the pass %s: %w", r.Name, err)
+}
+
+// claim takes the lease, if there is work that no other gate is doing.
+func (r *Runner) claim(ctx context.Context) (bool, error) {
+	r.stored = Row{}
+	if _, err := r.Store.Read(ctx, rows.PrefixPass+r.Name, &r.stored); err != nil {
+		return false, err
+	}
+
+	r.row = r.stored
+	if !r.row.Running() {
+		goal, err := r.Due(ctx, r.row)
+		if goal == "" || err != nil {
+			return false, err
+		}
+		r.row = Row{Goal: goal, Began: r.Now().Unix()}
+	}
+	if r.row.Lease.Excludes(r.Journal, r.Now()) || r.onHold(ctx) {
+		return false, nil
+	}
+
+	err := r.save(ctx)
+	return err == nil, err
+}
+
+func (r *Runner) onHold(ctx context.Context) bool { return r.Hold != nil && r.Hold(ctx) != nil }
+
+func (r *Runner) run(ctx context.Context) error {
+	stages := r.Stages(r.row.Goal)
+	for r.row.Stage < len(stages) {
+		err := stages[r.row.Stage](ctx, r.row.After, func(after string, items int) error { return r.step(ctx, after, items) })
+		if err != nil {
+			return err
+		}
+		r.row.Stage++
+		r.row.After = ""
+	}
+
+	r.row.Finished = r.Now().Unix()
+	return r.save(ctx)
+}
+
+func (r *Runner) step(ctx context.Context, after string, items int) error {
+	pagesBefore := r.row.Items / rows.PageSize
+	r.row.After = after[:min(len(after), positionChars)]
+	r.row.Items += int64(items)
+
+	if r.Now().Sub(time.Unix(r.row.Lease.Renewed, 0)).Abs() >= passSave {
+		if r.onHold(ctx) {
+			return errPassYields
+		}
+		if err := r.save(ctx); err != nil {
+			return err
+		}
+	}
+	if r.row.Items/rows.PageSize > pagesBefore {
+		timeutil.Sleep(ctx, passPause)
+	}
+	return ctx.Err()
+}
+
+// save stores the row and renews the lease, unless another gate or a rollback has changed the row.
+func (r *Runner) save(ctx context.Context) error {
+	r.row.Lease = rows.Lease{Journal: r.Journal, Renewed: r.Now().Unix()}
+	return r.write(ctx)
+}
+
+func (r *Runner) write(ctx context.Context) error {
+	key := rows.PrefixPass + r.Name
+	err := r.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
+		var current Row
+		t.Get(key, &current)
+		if current != r.stored {
+			return errPassYields
+		}
+		t.Put(key, r.row)
+		return nil
+	})
+	r.stored = r.row
+	return err
+}

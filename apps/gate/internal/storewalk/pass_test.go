@@ -1,0 +1,81 @@
+package storewalk
+
+import (
+	"context"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/apps/storage/boltdb"
+)
+
+// countingPass returns a pass (a resumable background scan) over 1,000 pages. It is due once, and counts the pages that it visits.
+func countingPass(visits *int) Pass {
+	count := func(_ context.Context, after string, step StepFunc) error {
+		done, _ := strconv.Atoi(after)
+		for page := done + 1; page <= 1000; page++ {
+			*visits++
+			if err := step(strconv.Itoa(page), rows.PageSize); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	due := func(_ context.Context, last Row) (string, error) {
+		if last.Goal != "" {
+			return "", nil
+		}
+		return "once", nil
+	}
+	return Pass{Name: "count", Due: due, Stages: func(string) []Stage { return []Stage{count} }}
+}
+
+// A pass saves its position, so that the same gate can resume it at once, and another gate once the lease has expired.
+func TestPassIsPacedAndResumes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+
+		// The steps share one store. A pass visits ten pages a second, and one gate at a time holds its lease.
+		for _, c := range []struct {
+			name        string
+			journal     string        // identifies the gate
+			pause       time.Duration // before the run
+			life        time.Duration // until the run is cancelled
+			least, most int           // wanted visits
+		}{
+			// 35 seconds at ten pages a second are 350 visits.
+			{name: "the first run", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
+			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
+			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
+			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
+			{name: "another gate after the lease", journal: "b", pause: rows.LeaseLife, life: time.Hour, least: 300, most: 410},
+			{name: "after the end", journal: "a", pause: rows.LeaseLife, life: time.Hour, least: 0, most: 0},
+		} {
+			time.Sleep(c.pause)
+			visits := 0
+			runner := &Runner{
+				Pass:    countingPass(&visits),
+				Store:   rows.NewStore(db),
+				Journal: c.journal,
+				Now:     time.Now,
+				Polling: make(chan struct{}, 1),
+			}
+
+			ctx, cancel := context.WithTimeout(t.Context(), c.life)
+			err := runner.Resume(ctx)
+			cancel()
+			if visits < c.least || visits > c.most {
+				t.Fatalf("%s: got %d visits (error %v), want %d to %d", c.name, visits, err, c.least, c.most)
+			}
+		}
+	})
+}

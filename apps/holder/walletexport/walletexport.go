@@ -1,0 +1,221 @@
+// Package walletexport exports a wallet directory to one file, and imports it again.
+package walletexport
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/apps/holder/advice"
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/walletdir"
+)
+
+// An export is a gzip-compressed tar file. Its first entry is archiveMark, which holds the format version. The other
+// entries are the files of the wallet directory.
+const (
+	archiveMark = "dcann-wallet.json"
+
+	// MaxExport is the size limit in bytes for an export, and for the total of its files.
+	MaxExport = 1 << 30
+
+	maxExportFiles = 100_000
+)
+
+// Export returns a wallet directory as one file, and the number of its files. It leaves out the resolver's cache.
+func Export(dir wallet.Dir) (archive []byte, files int, err error) {
+	var out bytes.Buffer
+	packed := gzip.NewWriter(&out)
+	w := tar.NewWriter(packed)
+	size := 0
+	add := func(name string, content []byte) error {
+		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}); err != nil {
+			return err
+		}
+		_, err := w.Write(content)
+		return err
+	}
+
+	if err := add(archiveMark, fmt.Appendf(nil, "{\"v\":%d}\n", walletdir.Version)); err != nil {
+		return nil, 0, err
+	}
+
+	root := os.DirFS(string(dir))
+	err = fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case name == "resolver" && e.IsDir():
+			return fs.SkipDir
+		case hostfs.IsMetadata(e):
+			return nil
+		case e.IsDir() || name == archiveMark || strings.HasPrefix(e.Name(), ".new-"):
+			return nil
+		}
+
+		info, err := fs.Stat(root, name)
+		switch {
+		case err != nil:
+			return err
+		case !info.Mode().IsRegular():
+			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory",
+				walletdir.Path(dir, name))
+		}
+
+		files++
+		size += int(min(info.Size(), MaxExport))
+		if files > maxExportFiles || size >= MaxExport {
+			return errTooLarge
+		}
+
+		content, err := fs.ReadFile(root, name)
+		if err != nil {
+			return err
+		}
+		return add(name, content)
+	})
+
+	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
+		return nil, 0, advice.DirectoryEmpty.Of(invalid("the wallet directory %s is empty", dir))
+	}
+	if err := errors.Join(err, w.Close(), packed.Close()); err != nil {
+		return nil, 0, err
+	}
+	return out.Bytes(), files, nil
+}
+
+var errTooLarge = invalid("the wallet is too large: expected at most %d files, of less than %d MiB in all", maxExportFiles,
+	MaxExport>>20)
+
+// CheckEmpty returns an error if the wallet directory is not empty.
+func CheckEmpty(dir wallet.Dir) error {
+	entries, err := hostfs.ReadDir(string(dir))
+	switch {
+	case len(entries) > 0:
+		return advice.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import never overwrites files", dir))
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	}
+	return err
+}
+
+// CheckStart returns an error unless start, the first few kilobytes of a file, looks like the beginning of an export.
+func CheckStart(start []byte) error {
+	if packed, err := gzip.NewReader(bytes.NewReader(start)); err == nil {
+		if h, err := tar.NewReader(packed).Next(); err == nil && h.Name == archiveMark {
+			return nil
+		}
+	}
+	return errNoExport
+}
+
+// Import creates a wallet directory from an export. dir must be missing or empty, and stays so if Import fails.
+func Import(dir wallet.Dir, archive []byte) (files int, err error) {
+	if err := CheckEmpty(dir); err != nil {
+		return 0, err
+	}
+
+	target, err := filepath.Abs(string(dir))
+	if err != nil {
+		return 0, err
+	}
+	if linked, err := filepath.EvalSymlinks(target); err == nil {
+		target = linked
+	}
+
+	if err := durable.MakeDir(filepath.Dir(target), 0o700); err != nil {
+		return 0, err
+	}
+	staged, err := os.MkdirTemp(filepath.Dir(target), ".import-")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(staged)
+
+	if files, err = unpack(archive, staged); err != nil {
+		return 0, err
+	}
+	if _, err := walletdir.ReadOwner(wallet.Dir(staged)); err != nil {
+		return 0, err
+	}
+
+	if err := hostfs.RemoveEmptyDir(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless the directory is still empty
+		return 0, advice.DirectoryTaken.Of(err)
+	}
+	return files, durable.Rename(staged, target)
+}
+
+func unpack(archive []byte, into string) (files int, err error) {
+	packed, err := gzip.NewReader(bytes.NewReader(archive))
+	if err != nil {
+		return 0, errNoExport
+	}
+	broken := func(cause error) error {
+		return invalid("the export is damaged or cut short: %v: use another copy", cause)
+	}
+
+	r := tar.NewReader(packed)
+	size := int64(0)
+	for files = -1; ; files++ { // the first entry, archiveMark, is not counted
+		h, err := r.Next()
+		if err == io.EOF && files >= 0 {
+			break
+		}
+		switch {
+		case err != nil && files >= 0:
+			return 0, broken(err)
+		case err != nil || files < 0 && h.Name != archiveMark:
+			return 0, errNoExport
+		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
+			return 0, broken(fmt.Errorf("%.80q does not belong in a wallet directory", h.Name))
+		}
+		size += min(h.Size, MaxExport)
+		if size >= MaxExport || files >= maxExportFiles {
+			return 0, errTooLarge
+		}
+
+		content, err := io.ReadAll(r)
+		if err != nil {
+			return 0, broken(err)
+		}
+		if files < 0 {
+			err = formatversion.CheckJSON("the export", content, walletdir.Version)
+		} else {
+			err = createFile(filepath.Join(into, h.Name), content)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+
+	if _, err := io.CopyN(io.Discard, packed, 1<<20); err != io.EOF { // gzip verifies its checksum only at EOF
+		return 0, broken(cmp.Or(err, errors.New("the archive has trailing data")))
+	}
+	return files, nil
+}
+
+// createFile creates a private file, and the directories above it.
+func createFile(path string, content []byte) error {
+	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return durable.Create(path, content, 0o600)
+}
+
+var errNoExport = advice.NoExport.Of(invalid("the file is not a wallet export"))
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}

@@ -1,0 +1,133 @@
+//go:build e2e
+
+package fileowner_test
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/httpservice"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// These tests run a command as root in a directory of the service's user. The service must still be able to work there afterwards.
+
+const nobody = 65534
+
+var quiet = slog.New(slog.DiscardHandler)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// serviceDir returns a directory of the user nobody, who plays the service.
+func serviceDir(t *testing.T) string {
+	testkit.NeedRoot(t)
+	dir, err := os.MkdirTemp("", "dcann-owner-") // only root may enter the parent of t.TempDir
+	must(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	must(t, os.Chown(dir, nobody, nobody))
+	return dir
+}
+
+// asService runs do with the file permissions of nobody, on a thread that ends with it.
+func asService(do func() error) error {
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		_, _, _ = syscall.RawSyscall(syscall.SYS_SETFSUID, nobody, 0, 0) // it returns no error
+		result <- do()
+	}()
+	return <-result
+}
+
+// publish locks a zone directory and writes its timestamp file, as the zone's keeper does.
+func publish(dir, text string) error {
+	unlock, err := federation.Dir(dir).Lock(0o755)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return federation.Dir(dir).Write(federation.File{Name: federation.TimestampFile, Text: []byte(text)})
+}
+
+func TestServiceUserCanPublishZoneAfterRoot(t *testing.T) {
+	// Each value is a file that root has left behind. With "", root publishes the zone itself, under a strict umask.
+	for name, leftover := range map[string]string{
+		"publish":                        "",
+		"the lock of an earlier release": ".lock",
+		"a crash":                        ".new",
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := serviceDir(t)
+			if leftover != "" {
+				must(t, os.WriteFile(filepath.Join(dir, leftover), nil, 0o644))
+			} else {
+				before := syscall.Umask(0o077)
+				err := publish(dir, "root's")
+				syscall.Umask(before)
+				must(t, err)
+			}
+			must(t, asService(func() error { return publish(dir, "the keeper's") }))
+		})
+	}
+}
+
+func TestUnreadableLockErrorSuggestsChown(t *testing.T) {
+	dir := serviceDir(t)
+	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o600))
+	err := asService(func() error { return publish(dir, "the keeper's") })
+	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
+		t.Errorf("publish with root's unreadable lock: got %v, want a permission error that suggests chown", err)
+	}
+}
+
+func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
+	dir := serviceDir(t)
+	elsewhere := filepath.Join(t.TempDir(), "secret")
+	old := filepath.Join(dir, "old.pem")
+	made := filepath.Join(dir, "state", "file")
+
+	start := func() error {
+		lock, err := httpservice.LockDir(dir, quiet)
+		if err == nil {
+			err = lock.Release()
+		}
+		return err
+	}
+
+	must(t, asService(start))
+	must(t, errors.Join(os.WriteFile(old, nil, 0o600), os.Chtimes(old, time.Time{}, time.Now().Add(-time.Hour))))
+
+	// Root locks the directory, and creates a file and two links to a file outside it.
+	lock, err := httpservice.LockDir(dir, quiet)
+	must(t, err)
+	must(t, errors.Join(os.Mkdir(filepath.Dir(made), 0o700), os.WriteFile(made, nil, 0o600), os.WriteFile(elsewhere, nil, 0o600),
+		os.Symlink(elsewhere, filepath.Join(dir, "soft")), os.Link(elsewhere, filepath.Join(dir, "hard"))))
+
+	// The service finds the same if root's process is killed now.
+	if err := asService(start); err == nil || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
+		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)
+	}
+
+	// Releasing the lock gives the new files to the service, but neither older files nor the targets of links.
+	must(t, lock.Release())
+	must(t, asService(func() error { return errors.Join(start(), os.WriteFile(made, nil, 0o600), os.Remove(made)) }))
+	for _, path := range []string{old, elsewhere} {
+		if info, err := os.Stat(path); err != nil || info.Sys().(*syscall.Stat_t).Uid != 0 {
+			t.Errorf("%s: got %v, want it to stay root's", path, err)
+		}
+	}
+}

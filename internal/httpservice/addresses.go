@@ -1,0 +1,55 @@
+package httpservice
+
+import (
+	"net"
+	"net/netip"
+	"strings"
+)
+
+// Address is a setting that says where a server listens.
+type Address struct{ Setting, Value string }
+
+// CheckAddresses refuses an invalid port, and two addresses that one server cannot listen at together. It skips values that
+// are not host:port, such as sockets, and looks up no name. The error's kind is Invalid.
+func CheckAddresses(addresses ...Address) error {
+	byPort := map[int][]Address{}
+	for _, a := range addresses {
+		_, service, err := net.SplitHostPort(a.Value)
+		if err != nil || strings.HasPrefix(a.Value, "unix:") {
+			continue
+		}
+		port, err := net.LookupPort("tcp", service)
+		if err != nil {
+			return invalid("the setting '%s' is %q: expected a port of 0 to 65535", a.Setting, a.Value)
+		}
+		if port == 0 { // each gets a free one
+			continue
+		}
+
+		for _, earlier := range byPort[port] {
+			if hostsOverlap(earlier.host(), a.host()) {
+				return invalid("the settings '%s' (%s) and '%s' (%s) use the same address: give each its own port",
+					earlier.Setting, earlier.Value, a.Setting, a.Value)
+			}
+		}
+		byPort[port] = append(byPort[port], a)
+	}
+	return nil
+}
+
+// host returns the host in one spelling, or "" if it stands for all addresses of the machine.
+func (a Address) host() string {
+	host, _, _ := net.SplitHostPort(strings.ToLower(a.Value))
+	ip, err := netip.ParseAddr(host)
+	switch {
+	case host == "localhost":
+		return "127.0.0.1"
+	case err != nil:
+		return host
+	case ip.IsUnspecified():
+		return ""
+	}
+	return ip.Unmap().String()
+}
+
+func hostsOverlap(a, b string) bool { return a == b || a == "" || b == "" }

@@ -1,0 +1,30 @@
+package httpservice
+
+import "net/http"
+
+// This file makes a server say of each response whether it may be cached. Shared caches keep a response without
+// Cache-Control for as long as they see fit, also a 404 (RFC 9111, section 4.2.2).
+
+// noStore is shared by all responses, and must not be modified.
+var noStore = []string{"no-store"}
+
+// NoStoreByDefault marks each response of next as no-store, unless next sets Cache-Control itself.
+func NoStoreByDefault(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header()["Cache-Control"] = noStore
+		next.ServeHTTP(w, r)
+	})
+}
+
+// NoStoreForErrors returns a writer that marks an error as no-store. Pass it to http.ServeContent and http.ServeFileFS: they
+// remove Cache-Control from a 416, and send a 412 with the lifetime that was meant for the file.
+func NoStoreForErrors(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
+
+type errorWriter struct{ http.ResponseWriter }
+
+func (w errorWriter) WriteHeader(status int) {
+	if status >= http.StatusBadRequest {
+		w.Header()["Cache-Control"] = noStore
+	}
+	w.ResponseWriter.WriteHeader(status)
+}

@@ -1,0 +1,154 @@
+package httpservice
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/pemfile"
+)
+
+// CertificateEvery is how often the files of a certificate are checked for changes.
+const CertificateEvery = 2 * time.Second
+
+// Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
+// only one goroutine may call Reload.
+type Certificate struct {
+	certFile, keyFile string
+	current           atomic.Pointer[keyPair]
+	seen              pemfile.ChangeDetector // files of the last attempt, successful or not
+	refused           atomic.Bool            // the last attempt has failed
+}
+
+// keyPair is a loaded key pair with its parsed chain.
+type keyPair struct {
+	tls.Certificate
+	chain []*x509.Certificate // see usedChain
+}
+
+func newKeyPair(pair tls.Certificate) *keyPair {
+	var others []*x509.Certificate
+	for _, der := range pair.Certificate[1:] {
+		if cert, err := x509.ParseCertificate(der); err == nil { // other TLS clients may accept what Go cannot parse
+			others = append(others, cert)
+		}
+	}
+	return &keyPair{pair, usedChain(pair.Leaf, others, nil)}
+}
+
+// OpenCertificate loads the key pair for the first time, and waits briefly for a renewal that is under way. The error's
+// kind is Invalid, or Unavailable if certificate and key still do not belong together.
+func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
+	c := &Certificate{certFile: certFile, keyFile: keyFile}
+	load := func() error {
+		_, err := c.Reload()
+		return err
+	}
+
+	if err := pemfile.AwaitRenewal(load, certFile, keyFile); err != nil {
+		return nil, Unopened("tls-cert", err)
+	}
+	return c, nil
+}
+
+// Reload loads the key pair if a file has changed, or if the last attempt has failed. After an error the present pair
+// stays in use.
+func (c *Certificate) Reload() (changed bool, err error) {
+	defer func() { c.refused.Store(err != nil) }()
+
+	changed, err = c.seen.Changed(c.certFile, c.keyFile)
+	if err != nil {
+		return false, fmt.Errorf("tls-cert or tls-key: %w", err)
+	}
+	if !changed && !c.refused.Load() {
+		return false, nil
+	}
+
+	pair, err := pemfile.LoadPair(c.certFile, c.keyFile)
+	if err != nil {
+		return false, fmt.Errorf("tls-%w", err)
+	}
+	c.current.Store(newKeyPair(pair))
+	return true, nil
+}
+
+// ReloadWarning says that changed files cannot be loaded, or returns "". It names no file. c may be nil.
+func (c *Certificate) ReloadWarning() string {
+	if c == nil || !c.refused.Load() {
+		return ""
+	}
+	return "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the log says why"
+}
+
+// ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "". c may be nil.
+//
+// Even an expired certificate is only a warning: a proxy in front may accept it, and all servers behind that may share it.
+func (c *Certificate) ValidityWarning() string {
+	if c == nil {
+		return ""
+	}
+	for i, cert := range c.current.Load().chain {
+		warning, _ := pemfile.Validity(cert, time.Now())
+		if warning == "" {
+			continue
+		}
+
+		subject := "this server's HTTPS certificate "
+		if i > 0 {
+			subject = fmt.Sprintf("the CA certificate %q in this server's HTTPS chain ", cert.Subject.String())
+		}
+		return subject + warning + ": replace the files of tls-cert and tls-key"
+	}
+	return ""
+}
+
+// Expires returns when the first certificate of the chain expires.
+func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().chain) }
+
+// ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
+// ends in the same error, which is logged once.
+type ReloadLog struct{ last, lastWarning string }
+
+// Add logs a result. about describes what was loaded.
+func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
+	text := ""
+	if err != nil {
+		text = err.Error()
+	}
+	if text != "" && text != l.last {
+		log.Error(what+" not reloaded, the old one stays", "error", err)
+	}
+	if changed {
+		log.Info(what+" reloaded", about...)
+	}
+	l.last = text
+}
+
+// Follow calls Reload, and logs the result.
+func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
+	changed, err := c.Reload()
+	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+
+	warning := c.ValidityWarning()
+	if warning != "" && warning != results.lastWarning {
+		log.Warn("certificate needs renewal", "why", warning, "file", c.certFile)
+	}
+	results.lastWarning = warning
+}
+
+// Leaf returns the certificate in use.
+func (c *Certificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
+
+// TLSConfig returns the configuration of a listener that always shows the certificate in use.
+func (c *Certificate) TLSConfig() *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS12,
+		NextProtos: []string{"h2", "http/1.1"},
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return &c.current.Load().Certificate, nil
+		},
+	}
+}

@@ -1,0 +1,44 @@
+package httpservice
+
+import (
+	"bytes"
+	"crypto/x509"
+	"slices"
+	"time"
+)
+
+// usedChain returns cert and the longest-lived path of its issuers among others. A file may also hold certificates that clients
+// ignore, such as an old intermediate or a cross-signed copy of a trusted root. If roots is nil, the system's roots are trusted.
+func usedChain(cert *x509.Certificate, others []*x509.Certificate, roots *x509.CertPool) []*x509.Certificate {
+	chain := []*x509.Certificate{cert}
+	if len(others) == 0 || isIssuedBy(cert, cert) {
+		return chain
+	}
+	if _, err := cert.Verify(x509.VerifyOptions{Roots: roots}); err == nil {
+		return chain
+	}
+
+	var best []*x509.Certificate
+	for _, issuer := range others {
+		if !isIssuedBy(cert, issuer) {
+			continue
+		}
+		rest := slices.DeleteFunc(slices.Clone(others), issuer.Equal)
+		path := usedChain(issuer, rest, roots)
+		if best == nil || chainExpiry(path).After(chainExpiry(best)) {
+			best = path
+		}
+	}
+	return append(chain, best...)
+}
+
+func isIssuedBy(cert, issuer *x509.Certificate) bool {
+	return bytes.Equal(cert.RawIssuer, issuer.RawSubject) &&
+		issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature) == nil
+}
+
+// chainExpiry returns when the first certificate of a chain expires.
+func chainExpiry(chain []*x509.Certificate) time.Time {
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	return slices.MinFunc(chain, byExpiry).NotAfter
+}

@@ -1,0 +1,232 @@
+package httpservice
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Limits of the public address (docs/reference/limits.md, Budgets).
+const (
+	MaxConnections        = 4096
+	MaxConnectionsAddress = 256      // from one address
+	MaxStreamsConnection  = 100      // concurrent requests on one HTTP/2 connection
+	MaxFrame              = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
+)
+
+// Connections is the public listener. It limits the number of open connections, in total and per address. If
+// a new connection exceeds a limit, it replaces the connection that has waited longest for a request. If none
+// is waiting, the new connection is closed.
+type Connections struct {
+	net.Listener
+	most, share int
+	exempt      func(netip.Addr) bool // addresses without a limit of their own
+	opened      time.Time
+
+	mu      sync.Mutex // guards the fields below
+	open    map[*connection]struct{}
+	from    map[netip.Prefix]map[*connection]struct{} // by address and by IPv6 /48
+	gaveWay uint64                                    // connections closed to make room for a new one
+	refused uint64                                    // new connections closed for lack of room
+}
+
+// tcpConn has the methods of *net.TCPConn that http.Server uses.
+type tcpConn interface {
+	net.Conn
+	io.ReaderFrom
+	CloseWrite() error
+}
+
+// connection is a connection of the public listener.
+type connection struct {
+	tcpConn
+
+	of        *Connections
+	from      []netip.Prefix
+	answering atomic.Int32 // requests being answered; one counts as soon as its header has arrived
+	waits     atomic.Int64 // when it last became idle, in ns after connections.opened
+}
+
+// limitConnections wraps the public listener and limits it to places connections. exempt reports whether an
+// address has no limit of its own.
+func limitConnections(l net.Listener, places int, exempt func(netip.Addr) bool) *Connections {
+	return &Connections{
+		Listener: l, most: places, share: min(MaxConnectionsAddress, places/4), exempt: exempt, opened: time.Now(),
+		open: map[*connection]struct{}{}, from: map[netip.Prefix]map[*connection]struct{}{},
+	}
+}
+
+// Accept implements net.Listener.
+func (c *Connections) Accept() (net.Conn, error) {
+	for {
+		conn, err := c.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+
+		n, away := c.admit(conn.(tcpConn))
+		if away != nil {
+			away.tcpConn.Close()
+		}
+		if n != nil {
+			return n, nil
+		}
+		conn.Close()
+	}
+}
+
+// admit adds a new connection. n is nil if there is no room for it. away is the connection that n replaces,
+// and the caller must close it.
+func (c *Connections) admit(conn tcpConn) (n, away *connection) {
+	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
+	n = &connection{tcpConn: conn, of: c}
+	if !c.exempt(addr) {
+		n.from = origins(addr)
+	}
+	n.waits.Store(int64(time.Since(c.opened)))
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if crowd := c.crowdFor(n); crowd != nil {
+		away = longestWaiting(crowd)
+		if away == nil {
+			c.refused++
+			return nil, nil
+		}
+		c.gaveWay++
+		c.remove(away)
+	}
+	c.add(n)
+	return n, away
+}
+
+// add adds n. Callers of add and remove must hold c.mu.
+func (c *Connections) add(n *connection) {
+	c.open[n] = struct{}{}
+	for _, group := range n.from {
+		if c.from[group] == nil {
+			c.from[group] = map[*connection]struct{}{}
+		}
+		c.from[group][n] = struct{}{}
+	}
+}
+
+// origins returns the groups of addresses that addr counts for: the addresses of one customer and, for IPv6,
+// the /48 around them.
+func origins(addr netip.Addr) []netip.Prefix {
+	from := limit.SourceOf(addr)
+	if from.Site.IsValid() {
+		return []netip.Prefix{from.Address, from.Site}
+	}
+	return []netip.Prefix{from.Address}
+}
+
+// crowdFor returns the connections of which one must be closed to make room for n, or nil if there is room.
+// The caller must hold c.mu.
+func (c *Connections) crowdFor(n *connection) map[*connection]struct{} {
+	share := c.share
+	for _, group := range n.from {
+		if own := c.from[group]; len(own) >= share {
+			return own
+		}
+		share = min(share*wire.SiteShares, c.most/2)
+	}
+	if len(c.open) >= c.most {
+		return c.open
+	}
+	return nil
+}
+
+func (c *Connections) remove(n *connection) {
+	delete(c.open, n)
+	for _, group := range n.from {
+		delete(c.from[group], n)
+		if len(c.from[group]) == 0 {
+			delete(c.from, group)
+		}
+	}
+}
+
+// enoughWaiting is how many waiting connections longestWaiting compares. Go's maps iterate in random order.
+// So among thousands it finds one that has waited longer than nearly all others, and a flood of new
+// connections costs little time.
+const enoughWaiting = 64
+
+// longestWaiting returns the connection that has waited longest for a request, or nil if none is waiting.
+func longestWaiting(all map[*connection]struct{}) (longest *connection) {
+	looked := 0
+	for n := range all {
+		if n.answering.Load() > 0 {
+			continue
+		}
+		if longest == nil || n.waits.Load() < longest.waits.Load() {
+			longest = n
+		}
+		looked++
+		if looked == enoughWaiting {
+			break
+		}
+	}
+	return longest
+}
+
+// Cut closes the connections on which requests are being answered.
+func (c *Connections) Cut() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for n := range c.open {
+		if n.answering.Load() > 0 {
+			n.tcpConn.Close()
+		}
+	}
+}
+
+// Counts returns the number of open connections, of connections closed to make room, and of new connections
+// refused.
+func (c *Connections) Counts() (open int, gaveWay, refused uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.open), c.gaveWay, c.refused
+}
+
+// Close implements net.Conn.
+func (n *connection) Close() error {
+	n.of.mu.Lock()
+	n.of.remove(n)
+	n.of.mu.Unlock()
+	return n.tcpConn.Close()
+}
+
+type connectionKey struct{}
+
+// Serves prepares s for these connections: s marks a connection while it answers a request there, and limits
+// the concurrent requests and the frames of a connection.
+func (c *Connections) Serves(s *http.Server) {
+	next := s.Handler
+	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsConnection, MaxReadFrameSize: MaxFrame}
+	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		if t, ok := conn.(*tls.Conn); ok {
+			conn = t.NetConn()
+		}
+		return context.WithValue(ctx, connectionKey{}, conn)
+	}
+
+	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n := r.Context().Value(connectionKey{}).(*connection)
+		n.answering.Add(1)
+		defer func() {
+			n.waits.Store(int64(time.Since(c.opened)))
+			n.answering.Add(-1)
+		}()
+		next.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,299 @@
+package httpservice
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ioTimeout is how long a test waits for what must happen.
+const ioTimeout = time.Minute
+
+// startLimitedServer runs a server that accepts a limited number of connections (places). A request for /wait ends when
+// gate is closed. exempt frees all clients from the limit per address.
+func startLimitedServer(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
+	t.Helper()
+	return startWrappedServer(t, places, exempt, func(l net.Listener) net.Listener { return l })
+}
+
+// startWrappedServer is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
+// connections.
+func startWrappedServer(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	gate = make(chan struct{})
+	c = limitConnections(l, places, func(netip.Addr) bool { return exempt })
+
+	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/wait" {
+			w.WriteHeader(http.StatusOK)
+			_ = http.NewResponseController(w).Flush()
+			<-gate
+		}
+	})}
+
+	c.Serves(s)
+	ended := make(chan error, 1)
+	go func() { ended <- s.Serve(wrap(c)) }()
+	t.Cleanup(func() {
+		s.Close()
+		if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
+			t.Errorf("Serve: got %v, want ErrServerClosed", err)
+		}
+	})
+	return c, gate
+}
+
+// clientConn is a client's connection.
+type clientConn struct {
+	net.Conn
+	answers *bufio.Reader
+}
+
+// connect connects from an address of this machine, and asks for path unless that is empty.
+func connect(t *testing.T, c *Connections, from, path string) clientConn {
+	t.Helper()
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
+	conn, err := dialer.DialContext(t.Context(), "tcp", c.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	v := clientConn{conn, bufio.NewReader(conn)}
+	if path != "" && !v.isAnswered(t, path) {
+		t.Fatalf("%s gets no answer", path)
+	}
+	return v
+}
+
+// isAnswered reports whether a request is answered.
+func (v clientConn) isAnswered(t *testing.T, path string) bool {
+	t.Helper()
+	if err := v.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = io.WriteString(v, "GET "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
+	res, err := http.ReadResponse(v.answers, nil)
+	if nerr, ok := errors.AsType[net.Error](err); ok && nerr.Timeout() {
+		t.Fatalf("%s: neither answered nor closed", path)
+	}
+	return err == nil && res.StatusCode == http.StatusOK
+}
+
+// At the connection limit, an idle connection is evicted for a new one. Otherwise clients that send no request could
+// lock others out or, without a limit, take the descriptors that the node needs for its files.
+func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
+	t.Parallel()
+	c, gate := startLimitedServer(t, 8, true)
+	defer close(gate)
+	busy := connect(t, c, "127.0.0.1", "/wait")
+	half := connect(t, c, "127.0.0.1", "") // has sent a part of a request
+	if _, err := io.WriteString(half, "GET / HTTP/1.1\r\nX: "); err != nil {
+		t.Fatal(err)
+	}
+
+	// Of 24 more clients, the first 6 find a free place. Each later one evicts an idle connection.
+	for i := range 3 * 8 {
+		if !connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
+			t.Fatalf("client %d is not answered", i)
+		}
+	}
+
+	if open, evicted, refused := c.Counts(); open != 8 || evicted != 3*8-6 || refused != 0 {
+		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, evicted, refused, 3*8-6)
+	}
+	if half.isAnswered(t, "/") {
+		t.Error("the connection with half a request is still open, want it evicted")
+	}
+
+	for range 7 { // makes all 8 connections busy
+		connect(t, c, "127.0.0.1", "/wait")
+	}
+	if connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
+		t.Error("a ninth connection was answered while 8 were busy, want it refused")
+	}
+	if _, _, refused := c.Counts(); refused != 1 {
+		t.Errorf("%d were refused, want 1", refused)
+	}
+	busy.Close()
+}
+
+// TestLoopbackAndProxiesAreExemptFromAddressLimit checks which addresses may have any number of connections: those of this
+// machine and of trusted proxies, since many clients may be behind them.
+func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
+	t.Parallel()
+	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
+	tests := []struct {
+		config Config
+		addr   string
+		want   bool
+	}{
+		{Config{TrustedProxies: proxies}, "127.0.0.1", true},
+		{Config{TrustedProxies: proxies}, "10.1.2.3", true},
+		{Config{TrustedProxies: proxies}, "192.0.2.1", false},
+		{Config{LimitLoopback: true}, "127.0.0.1", false},
+	}
+
+	for _, tt := range tests {
+		tt.config.HTTP = "127.0.0.1:0"
+		c, err := ListenHTTP(tt.config, 8)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if got := c.exempt(netip.MustParseAddr(tt.addr)); got != tt.want {
+			t.Errorf("%s with proxies %v, limit-loopback %v: exempt is %v, want %v", tt.addr, proxies, tt.config.LimitLoopback, got, tt.want)
+		}
+	}
+}
+
+// TestHTTP2StreamsAreLimitedPerConnection checks how many requests one connection of HTTP/2 can carry at a time.
+func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
+	t.Parallel()
+	cert, _, _ := selfSigned(t)
+	c, gate := startWrappedServer(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
+	defer close(gate)
+	client := http.Client{Transport: &http.Transport{
+		ForceAttemptHTTP2: true,
+		HTTP2:             &http.HTTP2Config{StrictMaxConcurrentRequests: true},
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+	}}
+
+	ask := func(ctx context.Context) error {
+		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+c.Addr().String()+"/wait", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		res, err := client.Do(r) // returns when the answer has begun
+		if err == nil {
+			t.Cleanup(func() { res.Body.Close() })
+		}
+		return err
+	}
+
+	for range MaxStreamsConnection {
+		if err := ask(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // no event shows that the request waits
+	defer cancel()
+	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("one more request: got %v, want it to wait", err)
+	}
+	if open, _, _ := c.Counts(); open != 1 {
+		t.Errorf("%d connections, want 1", open)
+	}
+}
+
+// TestHTTP2FrameSizeIsLimited checks that the node reads short frames only. A connection keeps a buffer as long as the
+// longest frame, which Go allows to be 1 MiB.
+func TestHTTP2FrameSizeIsLimited(t *testing.T) {
+	t.Parallel()
+	cert, _, _ := selfSigned(t)
+	c, gate := startWrappedServer(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
+	defer close(gate)
+	conn, err := tls.Dial("tcp", c.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+
+	if err := conn.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
+		t.Fatal(err)
+	}
+
+	// Send the client's preface, and read the server's SETTINGS frame: a header of 9 bytes, and 6 bytes for each setting.
+	const emptySettings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+	if _, err := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+emptySettings); err != nil {
+		t.Fatal(err)
+	}
+
+	head := make([]byte, len(emptySettings))
+	if _, err := io.ReadFull(conn, head); err != nil {
+		t.Fatal(err)
+	}
+	settings := make([]byte, int(head[1])<<8|int(head[2]))
+	if _, err := io.ReadFull(conn, settings); err != nil {
+		t.Fatal(err)
+	}
+
+	longest := uint32(16 << 10) // RFC 9113, section 6.5.2: unless the server announces another
+	for ; len(settings) >= 6; settings = settings[6:] {
+		if binary.BigEndian.Uint16(settings) == 5 { // SETTINGS_MAX_FRAME_SIZE
+			longest = binary.BigEndian.Uint32(settings[2:])
+		}
+	}
+	if longest != MaxFrame {
+		t.Errorf("the longest frame has %d bytes, want %d", longest, MaxFrame)
+	}
+}
+
+// Cut closes the connections with a running request. A node uses it so that stalled clients cannot delay a change of its
+// state.
+func TestCutClosesOnlyBusyConnections(t *testing.T) {
+	t.Parallel()
+	c, gate := startLimitedServer(t, 100, true)
+	defer close(gate)
+	idle := connect(t, c, "127.0.0.1", "")
+	busy := connect(t, c, "127.0.0.1", "/wait")
+	c.Cut()
+	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("reading the busy connection: got %v, want EOF or a reset", err)
+	}
+	if !idle.isAnswered(t, "/") {
+		t.Error("a connection without a request was closed, too")
+	}
+}
+
+// TestConnectionsAreLimitedPerIPv6Site checks that a whole IPv6 /48, which has 65,536 networks to connect from, does not get all
+// places.
+func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
+	t.Parallel()
+
+	// A /48 gets the share of wire.SiteShares addresses, but at most half of all places.
+	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
+		c := limitConnections(nil, most, nil)
+		from := func(format string, i int) *connection {
+			return &connection{of: c, from: origins(netip.MustParseAddr(fmt.Sprintf(format, i)))}
+		}
+
+		// Add connections until one hits a limit. crowdFor returns nil while there is room.
+		places := 0
+		for ; c.crowdFor(from("2001:db8:1:%x::1", places)) == nil; places++ {
+			c.add(from("2001:db8:1:%x::1", places))
+		}
+		if places != share {
+			t.Errorf("of %d places a /48 gets %d, want %d", most, places, share)
+		}
+
+		for _, other := range []string{"2001:db8:2:%x::1", "192.0.2.%d"} {
+			if c.crowdFor(from(other, 1)) != nil {
+				t.Errorf("of %d places none is left for %s", most, other)
+			}
+		}
+
+		for n := range c.open {
+			c.remove(n)
+		}
+		if len(c.from) > 0 {
+			t.Errorf("%d groups are left when all connections are closed", len(c.from))
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package httpservice
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/timeutil"
+)
+
+// ErrStopping is why a server that drains is not ready.
+var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
+
+// Drain is the first phase of a planned stop. The server fails its readiness probe but serves on, so that load balancers
+// take it out before its port closes. The zero value has not begun. A Drain is safe for concurrent use.
+type Drain struct{ begun atomic.Bool }
+
+// Run begins to drain. It returns after delay, or when ctx is done.
+func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) {
+	d.begun.Store(true)
+	if delay == 0 {
+		return
+	}
+
+	log.Info("draining: /readyz fails, and the port closes after the delay", "shutdown_delay", delay)
+	timeutil.Sleep(ctx, delay)
+}
+
+// Begun reports whether Run was called. The server must then report ErrStopping.
+func (d *Drain) Begun() bool { return d.begun.Load() }
+
+// Handler ends each HTTP/1 connection with its next response, once the drain has begun. A balancer that forwards TCP cannot
+// move an open connection, and its client might send a request just as the server closes. HTTP/2 has GOAWAY for that.
+//
+// http.Server.SetKeepAlivesEnabled would lose such requests too, because it closes the idle connections at once.
+func (d *Drain) Handler(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if d.Begun() && r.ProtoMajor == 1 {
+			w.Header().Set("Connection", "close")
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// Err returns ErrStopping once the drain has begun.
+func (d *Drain) Err() error {
+	if d.Begun() {
+		return ErrStopping
+	}
+	return nil
+}

@@ -1,0 +1,26 @@
+package httpservice
+
+import (
+	"errors"
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// systemd restarts a server that ends as unavailable, and never one whose configuration is invalid.
+func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
+	t.Parallel()
+	tests := map[error]error{
+		syscall.EADDRNOTAVAIL:            registry.Unavailable,
+		&net.DNSError{IsTemporary: true}: registry.Unavailable,
+		&net.DNSError{IsNotFound: true}:  registry.Invalid,
+		syscall.EACCES:                   registry.Invalid,
+	}
+	for cause, want := range tests {
+		if err := Unopened("http", &net.OpError{Op: "listen", Err: cause}); !errors.Is(err, want) {
+			t.Errorf("cause %#v: got %v, want the kind %v", cause, err, want)
+		}
+	}
+}

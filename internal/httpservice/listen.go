@@ -1,0 +1,87 @@
+package httpservice
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// MostUnsent is how many unsent bytes the system buffers for each connection. By default it buffers some MB,
+// and the server would render as much even for a client that reads nothing.
+const MostUnsent = 128 << 10
+
+// Listen opens a listener. Only a TestMain replaces it, together with outbound.Dial.
+var Listen = (*net.ListenConfig).Listen
+
+// ListenTCP opens a listener without limits.
+func ListenTCP(address string) (net.Listener, error) {
+	return Listen(new(net.ListenConfig), context.Background(), "tcp", address)
+}
+
+// ListenHTTP opens the public listener for at most places connections.
+func ListenHTTP(c Config, places int) (*Connections, error) {
+	listen := net.ListenConfig{Control: keepLittleUnsent}
+	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MostUnsent
+	l, err := Listen(&listen, context.Background(), "tcp", c.HTTP)
+	if err != nil {
+		return nil, Unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
+	}
+	return limitConnections(l, places, func(a netip.Addr) bool {
+		return a.IsLoopback() && !c.LimitLoopback ||
+			slices.ContainsFunc(c.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(a) })
+	}), nil
+}
+
+// AdminOff is the address of an operator's listener that does not exist.
+const AdminOff = "off"
+
+// MaxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
+const MaxSocketPath = 103
+
+// ListenAdmin opens the operator's listener, or returns nil if it is off. It replaces the socket of a process
+// that has ended. If a process answers there, the error is ErrAddressInUse.
+func ListenAdmin(address string) (net.Listener, error) {
+	if address == AdminOff {
+		return nil, nil
+	}
+	path, ok := strings.CutPrefix(address, "unix:")
+	if !ok {
+		l, err := ListenTCP(address)
+		if err != nil {
+			return nil, Unopened("admin "+address, fmt.Errorf("admin %s: %w", address, err))
+		}
+		return l, nil
+	}
+
+	if info, err := os.Stat(filepath.Dir(path)); err == nil && info.Mode().Perm()&0o002 != 0 && info.Mode()&os.ModeSticky == 0 {
+		return nil, invalid("cannot listen on the admin socket %s: its directory has mode %04o, "+
+			"so every user can replace the socket: expected 0755 or less (chmod o-w %s)",
+			address, info.Mode().Perm(), filepath.Dir(path))
+	}
+
+	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
+		if c, err := net.Dial("unix", path); err == nil {
+			c.Close()
+			return nil, Unopened("admin "+address, syscall.EADDRINUSE)
+		}
+		if err := os.Remove(path); err != nil {
+			return nil, fmt.Errorf("admin listener: %w", err)
+		}
+	}
+
+	l, err := Listen(new(net.ListenConfig), context.Background(), "unix", path)
+	if err != nil {
+		return nil, fmt.Errorf("admin listener: %w", err)
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		l.Close()
+		return nil, fmt.Errorf("admin listener: %w", err)
+	}
+	return l, nil
+}

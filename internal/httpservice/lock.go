@@ -1,0 +1,154 @@
+package httpservice
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gofrs/flock"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/fileowner"
+	"github.com/dcann/dcann/registry"
+)
+
+// DirLock reserves a data directory for this process. The system releases the lock whenever the process ends,
+// so there are no stale locks.
+type DirLock struct {
+	file     *flock.Flock
+	giveBack func() error
+	killed   bool // the last process has not released the lock
+}
+
+// running follows the process ID in the lock file, until the lock is released.
+const running = " running"
+
+// LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
+// it, and Invalid if other users can change its content.
+func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
+	if err := durable.MakeDir(dir, 0o700); err != nil {
+		return nil, fmt.Errorf("data directory: %w", err)
+	}
+	if err := checkOwn(dir, log); err != nil {
+		return nil, err
+	}
+
+	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(fileowner.LockFlags))
+	switch locked, err := lock.TryLock(); {
+	case err != nil:
+		return nil, fmt.Errorf("data directory: lock %s: %w", dir, fileowner.Explain(lock.Path(), err))
+	case !locked:
+		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, "+
+			"or choose another directory in the setting 'data'",
+			dir, holder(lock.Path()))
+	}
+
+	giveBack := fileowner.Borrow(lock.Path())
+	last, _ := os.ReadFile(lock.Path())
+	l := &DirLock{file: lock, giveBack: giveBack, killed: strings.HasSuffix(string(last), running+"\n")}
+	l.write(fmt.Sprint(os.Getpid(), running, "\n"))
+	return l, nil
+}
+
+// write replaces the content of the lock file. That serves only messages, so errors are ignored.
+func (l *DirLock) write(text string) {
+	if f, err := os.OpenFile(l.file.Path(), fileowner.LockFlags|os.O_TRUNC, 0o600); err == nil {
+		_, _ = f.WriteString(text)
+		_ = f.Close()
+	}
+}
+
+// WarnIfKilled logs a warning if the last process in the directory has ended without releasing the lock.
+func (l *DirLock) WarnIfKilled(log *slog.Logger) {
+	if l.killed {
+		log.Warn("the last run did not stop cleanly: it crashed or was killed, as for lack of memory, or the machine went down")
+	}
+}
+
+// checkOwn makes sure that other users cannot replace files in the data directory. It removes their
+// permission to write, and warns. If this process may not change the mode, as on a volume that root made for
+// a group, the group keeps its permission.
+//
+// It refuses a directory that everyone can still write to, and one that others can write to and use
+// (isShared). It also refuses a directory of another user, unless that user or this process is root.
+func checkOwn(dir string, log *slog.Logger) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return fmt.Errorf("data directory: %w", err)
+	}
+
+	self := os.Geteuid()
+	if uid := fileowner.Of(info); uid != self && uid != 0 {
+		theirs := fileowner.Name(uid)
+		own := fileowner.Name(self)
+		if self != 0 {
+			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, "+
+				"or change its owner to %s (chown -R %s %s)",
+				dir, theirs, own, theirs, own, own, dir)
+		}
+		log.Warn("the data directory belongs to another user: when this process exits, "+
+			"it will make that user the owner of the files that it created there",
+			"dir", dir, "owner", theirs, "process_runs_as", own)
+	}
+
+	mode := info.Mode().Perm()
+	if mode&0o022 == 0 {
+		return nil
+	}
+	shown := fmt.Sprintf("%04o", mode)
+	switch shared, err := isShared(dir, info); {
+	case err != nil:
+		return fmt.Errorf("data directory: %w", err)
+	case shared:
+		return invalid("other users use the directory %s too (mode %s): the server needs its own data directory, such as %s",
+			dir, shown, filepath.Join(dir, "dcann"))
+	}
+
+	if err := os.Chmod(dir, info.Mode()&^0o022); err == nil {
+		log.Warn("other users could replace the files in the data directory: removed their write permission",
+			"dir", dir, "mode", shown)
+		return nil
+	}
+	if mode&0o002 != 0 {
+		return invalid("data directory %s has mode %s, so every user can replace the files in it, "+
+			"and this process cannot change the mode: expected 0755 or less (chmod go-w %s, as its owner or root)", dir, shown, dir)
+	}
+	log.Warn("the group of the data directory can replace the files in it, "+
+		"and this process cannot remove the group's write permission: make sure that the group has no other members",
+		"dir", dir, "mode", shown)
+	return nil
+}
+
+// isShared reports whether other users use this directory too, like /tmp. A shared directory is sticky, or
+// has files of users other than its owner, this process's user and root. Its mode must not be changed.
+func isShared(dir string, info os.FileInfo) (bool, error) {
+	if info.Mode()&os.ModeSticky != 0 {
+		return true, nil
+	}
+	known := []int{0, os.Geteuid(), fileowner.Of(info)}
+	files, err := os.ReadDir(dir)
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
+		info, err := f.Info()
+		return err == nil && !slices.Contains(known, fileowner.Of(info))
+	}), err
+}
+
+func holder(lock string) string {
+	pid, err := os.ReadFile(lock)
+	if err != nil || len(pid) == 0 || len(pid) > 20 {
+		return "another process"
+	}
+	return "process " + strings.TrimSuffix(strings.TrimSpace(string(pid)), running)
+}
+
+// Release ends the reservation. Root first gives the files that it has made to the owner of the directory.
+func (l *DirLock) Release() error {
+	if l.file.Locked() {
+		l.write("")
+	}
+	return errors.Join(l.giveBack(), l.file.Close())
+}

@@ -1,0 +1,223 @@
+package httpservice
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/requestlog"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Service is a locked data directory, and a listener with its limits and its certificate. Call Lock, Listen, Serve and
+// Close, in this order.
+type Service struct {
+	Descriptors int // see CountDescriptors
+
+	config      Config
+	log         *slog.Logger
+	lock        *DirLock
+	cert        *Certificate // nil without TLS
+	connections *Connections // nil without a listener
+	reload      chan struct{}
+}
+
+// Config has the settings of a Service.
+type Config struct {
+	Data string // the directory to lock
+	HTTP string // host:port; without it, the service does not listen
+
+	TLSCert string `setting:"path" help:"PEM certificate for HTTPS; reloaded when it changes"`
+	TLSKey  string `setting:"path" help:"PEM private key for --tls-cert"`
+
+	// TrustedProxies may have any number of connections. So may this machine, unless LimitLoopback is set.
+	TrustedProxies []netip.Prefix
+	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
+
+	// Public allows as many connections and requests as a node does. The handler must then bound its own
+	// memory.
+	Public bool
+
+	Grace time.Duration `flag:"shutdown-grace" min:"0s" max:"1h" help:"how long to wait for in-flight requests at shutdown"`
+
+	// OnLock is called once the directory is locked. It may be nil.
+	OnLock func() error
+}
+
+// Validate checks the address and the names of the files for TLS. The error's kind is Invalid.
+func (c Config) Validate() error {
+	if c.HTTP != "" {
+		if _, port, err := net.SplitHostPort(c.HTTP); err != nil {
+			return invalid("the setting 'http' is %q: expected host:port", c.HTTP)
+		} else if _, err := net.LookupPort("tcp", port); err != nil {
+			return invalid("invalid setting http %q: expected a port of 0 to 65535, or a service name such as https", c.HTTP)
+		}
+	}
+	if (c.TLSCert == "") != (c.TLSKey == "") {
+		return invalid("tls-cert is %q and tls-key is %q: set both or neither", c.TLSCert, c.TLSKey)
+	}
+	return nil
+}
+
+// Lock locks the directory. The error's kind is Invalid for a wrong configuration, and Unavailable if another process uses the
+// directory.
+func Lock(c Config, log *slog.Logger) (*Service, error) {
+	descriptors, err := CountDescriptors()
+	if err := cmp.Or(c.Validate(), err); err != nil {
+		return nil, err
+	}
+
+	lock, err := LockDir(c.Data, log)
+	if err != nil {
+		return nil, err
+	}
+	lock.WarnIfKilled(log)
+	if c.OnLock != nil {
+		if err := c.OnLock(); err != nil {
+			return nil, errors.Join(err, lock.Release())
+		}
+	}
+	return &Service{Descriptors: descriptors, config: c, log: log, lock: lock, reload: make(chan struct{}, 1)}, nil
+}
+
+// quietConnections bounds the memory that the bodies of requests take without Config.Public. Only logs and new clients call.
+const quietConnections = 1024
+
+// Listen binds the listener, for at most so many connections. The error's kind is Invalid for a wrong configuration. It is
+// Unavailable if another process uses the address, or if a certificate and its key do not belong together.
+func (s *Service) Listen(most int) (err error) {
+	if !s.config.Public {
+		most = min(most, quietConnections)
+	}
+	if s.config.TLSCert != "" {
+		s.cert, err = OpenCertificate(s.config.TLSCert, s.config.TLSKey)
+	}
+	if s.config.HTTP != "" && err == nil {
+		s.connections, err = ListenHTTP(s.config, most)
+	}
+	return err
+}
+
+// URL returns the address of the listener, without a trailing slash, or "" if there is none.
+func (s *Service) URL() string {
+	if s.connections == nil {
+		return ""
+	}
+	if s.cert != nil {
+		return "https://" + s.connections.Addr().String()
+	}
+	return "http://" + s.connections.Addr().String()
+}
+
+// Data returns the directory that is locked.
+func (s *Service) Data() string { return s.config.Data }
+
+// Certificate returns the certificate of the listener, or nil without TLS.
+func (s *Service) Certificate() *Certificate { return s.cert }
+
+// Connections returns the listener, or nil if there is none.
+func (s *Service) Connections() *Connections { return s.connections }
+
+// Serve answers requests until ctx is done, and waits for their handlers.
+func (s *Service) Serve(ctx context.Context, h http.Handler) error {
+	server := HTTPServer(h, s.log)
+	s.connections.Serves(server)
+	if !s.config.Public {
+		server.HTTP2.MaxConcurrentStreams = 2
+	}
+
+	if s.cert == nil {
+		return ServeUntil(ctx, server, s.connections, s.config.Grace, s.log)
+	}
+
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	following.Go(func() { s.followCertificate(ctx) })
+	return ServeUntil(ctx, server, tls.NewListener(s.connections, s.cert.TLSConfig()), s.config.Grace, s.log)
+}
+
+// followCertificate loads the certificate whenever its files have changed, until ctx is done.
+func (s *Service) followCertificate(ctx context.Context) {
+	var reloads ReloadLog
+	for tick := time.Tick(CertificateEvery); ; {
+		select {
+		case <-tick:
+		case <-s.reload:
+			reloads = ReloadLog{} // so that the operator sees a lasting error again
+		case <-ctx.Done():
+			return
+		}
+		s.cert.Follow(s.log, &reloads)
+	}
+}
+
+// Reload makes Serve look at the certificate's files at once.
+func (s *Service) Reload() {
+	select {
+	case s.reload <- struct{}{}:
+	default: // a check is already pending
+	}
+}
+
+// Close releases the listener and the directory.
+func (s *Service) Close() error {
+	if s.connections != nil {
+		_ = s.connections.Close() // Serve may have closed it
+	}
+	return s.lock.Release()
+}
+
+// HTTPServer returns an http.Server with the limits and time-outs of package wire. A handler that reads or
+// writes for longer than wire.AnswerTimeout must renew its deadlines. The server logs slow and failed requests.
+func HTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler:           requestlog.Handler(handler, log),
+		MaxHeaderBytes:    wire.MaxHeaderBytes,
+		ReadHeaderTimeout: wire.HeaderTimeout,
+		ReadTimeout:       wire.AnswerTimeout, // for a body that no handler reads
+		WriteTimeout:      wire.AnswerTimeout,
+		IdleTimeout:       wire.IdleTimeout,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+}
+
+// Serve runs s on l. It returns nil after a shutdown.
+func Serve(s *http.Server, l net.Listener) error {
+	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// ServeUntil runs s on l until ctx is done. The requests under way then get grace to end, and are cut off after it. It returns
+// when their handlers have.
+func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
+	var running Handlers
+	defer running.End()
+	defer s.Close()
+	s.Handler = running.Guard(s.Handler)
+
+	served := make(chan error)
+	go func() { served <- Serve(s, l) }()
+	select {
+	case err := <-served:
+		return err
+	case <-ctx.Done():
+	}
+
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	defer cancel()
+	if err := s.Shutdown(ending); err != nil && grace > 0 {
+		log.Warn("some requests were cut off at shutdown", "grace", grace, "error", err)
+	}
+	return <-served
+}

@@ -1,0 +1,33 @@
+package httpservice
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+)
+
+// LimitStall returns a writer of w that fails once the client has left a write waiting for limit. It never extends a deadline
+// of the connection.
+func LimitStall(w http.ResponseWriter, limit time.Duration) io.Writer { return stallWriter{w, limit} }
+
+type stallWriter struct {
+	response http.ResponseWriter
+	limit    time.Duration
+}
+
+func (w stallWriter) Write(p []byte) (int, error) {
+	interrupted := make(chan struct{})
+	timer := time.AfterFunc(w.limit, func() {
+		defer close(interrupted)
+		_ = http.NewResponseController(w.response).SetWriteDeadline(time.Now()) // fails only if the connection is closed
+	})
+
+	n, err := w.response.Write(p)
+	if timer.Stop() {
+		return n, err
+	}
+
+	<-interrupted
+	return n, fmt.Errorf("the client has read nothing for %s", w.limit)
+}

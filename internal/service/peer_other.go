@@ -1,8 +1,0 @@
-//go:build !linux
-
-package service
-
-import "net"
-
-// peerOf cannot name the user at the other end of a socket on these systems.
-func peerOf(*net.UnixConn) []any { return []any{"from", "socket"} }

@@ -1,0 +1,165 @@
+// Package settingtag reads the tags that declare a server's settings. A setting is an exported field such as this one:
+//
+//	MaxStreams int `default:"1000" min:"1" setting:"shared" help:"maximum open streams"`
+//
+// "A new setting" in ARCHITECTURE.md explains each tag. The functions take a struct or a pointer to one, and include the
+// fields of embedded structs. A malformed tag is a bug, and causes a panic.
+package settingtag
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/input"
+)
+
+// Field is one setting.
+type Field struct {
+	Name  string        // of the flag: tls-cert for TLSCert, unless the tag flag gives another
+	Value reflect.Value // settable if Fields was given a pointer
+	Tag   reflect.StructTag
+}
+
+// wordBreak matches the letters on both sides of a break between two words of a Go name.
+var wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
+
+// Fields returns the fields that have the tag help, default or setting, in the order of their declaration.
+func Fields(settings any) (all []Field) {
+	value := reflect.Indirect(reflect.ValueOf(settings))
+	for _, field := range reflect.VisibleFields(value.Type()) {
+		if cmp.Or(field.Tag.Get("help"), field.Tag.Get("default"), field.Tag.Get("setting")) == "" {
+			continue
+		}
+		name := strings.ToLower(wordBreak.ReplaceAllString(field.Name, "$1$3-$2$4"))
+		all = append(all, Field{Name: cmp.Or(field.Tag.Get("flag"), name), Value: value.FieldByIndex(field.Index), Tag: field.Tag})
+	}
+	return all
+}
+
+// Is reports whether the tag setting lists this word.
+func (f Field) Is(word string) bool {
+	return slices.Contains(strings.Split(f.Tag.Get("setting"), ","), word)
+}
+
+// ApplyDefault sets the field to its default if it is zero.
+func (f Field) ApplyDefault() {
+	if text := f.Tag.Get("default"); text != "" && f.Value.IsZero() {
+		f.Value.Set(f.parse(text))
+	}
+}
+
+// WithDefaults returns a copy of a struct in which each setting that was zero has its default.
+func WithDefaults[T any](settings T) T {
+	for _, f := range Fields(&settings) {
+		f.ApplyDefault()
+	}
+	return settings
+}
+
+// Validate returns an error for the first number that is out of its bounds. It does not apply the tag default, so the caller
+// decides whether 0 means that default or is a mistake.
+func Validate(settings any) error {
+	for _, f := range Fields(settings) {
+		isUnset := f.Value.IsZero() && f.DescribesDefault()
+		if !f.IsNumber() || isUnset || f.isOff() {
+			continue
+		}
+		if advice := f.checkBounds(); advice != "" {
+			return fmt.Errorf("the setting '%s' is %v: %s", f.Name, f.Value, advice)
+		}
+	}
+	return nil
+}
+
+// DescribesDefault reports whether the help states the default in words. The code that uses the setting then interprets 0.
+func (f Field) DescribesDefault() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
+
+// IsNumber reports whether the setting is a number, a size or a duration.
+func (f Field) IsNumber() bool { return f.Value.CanConvert(floatType) }
+
+// isOff reports whether a number has the value of the tag never. If that is negative, so does any negative number.
+func (f Field) isOff() bool {
+	never := f.Tag.Get("never")
+	if never == "" {
+		return false
+	}
+	n, off := number(f.Value), number(f.parse(never))
+	return n == off || n < 0 && off < 0
+}
+
+// checkBounds says what is expected of a number, or returns "" if it is within its bounds.
+func (f Field) checkBounds() (advice string) {
+	n, least, most := number(f.Value), f.Tag.Get("min"), f.Tag.Get("max")
+	lower := cmp.Or(least, "0")
+	isInvalid := n < number(f.parse(lower)) || math.IsNaN(n) || math.IsInf(n, 0)
+
+	switch {
+	case f.Is("rate") && (isInvalid || n == 0):
+		return "expected a number above 0, or never for no limit"
+	case most != "" && (isInvalid || n > number(f.parse(most))):
+		advice = "expected " + lower + " to " + most
+	case !isInvalid:
+		return ""
+	case least == "":
+		return "it must not be negative"
+	default:
+		advice = "expected at least " + least
+	}
+
+	if never := f.Tag.Get("never"); never != "" && never != least {
+		advice += ", or never"
+	}
+	return advice
+}
+
+// Shared returns the shared settings as text, by name. Nodes of different releases compare these texts, so their form must not
+// change. A path counts only as set or not, since it may differ between machines.
+func Shared(settings any) map[string]string {
+	texts := map[string]string{}
+	for _, f := range Fields(settings) {
+		switch {
+		case !f.Is("shared"):
+		case f.Is("path") && !f.Value.IsZero():
+			texts[f.Name] = "set"
+		case f.Tag.Get("never") != "" && f.Value.IsZero():
+			texts[f.Name] = f.Tag.Get("never")
+		case f.Value.Kind() == reflect.Slice:
+			texts[f.Name] = strings.Trim(fmt.Sprint(f.Value), "[]")
+		default:
+			texts[f.Name] = fmt.Sprint(f.Value)
+		}
+	}
+	return texts
+}
+
+// parse reads the text of a tag as a value of the field's type.
+func (f Field) parse(text string) reflect.Value {
+	var value any
+	var err error
+	switch {
+	case f.Value.Type() == reflect.TypeFor[time.Duration]():
+		value, err = input.Duration(text)
+	case f.Is("size"):
+		value, err = input.Size(text)
+	case f.IsNumber():
+		value, err = strconv.ParseFloat(text, 64)
+	default:
+		value = text
+	}
+
+	if err != nil || !reflect.ValueOf(value).CanConvert(f.Value.Type()) {
+		panic(fmt.Sprintf("a tag of the setting %s has %q, which is no %s", f.Name, text, f.Value.Type()))
+	}
+	return reflect.ValueOf(value).Convert(f.Value.Type())
+}
+
+var floatType = reflect.TypeFor[float64]()
+
+func number(v reflect.Value) float64 { return v.Convert(floatType).Float() }

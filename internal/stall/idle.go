@@ -1,0 +1,77 @@
+package stall
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"time"
+)
+
+// Idle is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit. The whole
+// transfer may take any time, and waiting for the local side, such as a pipe, does not count.
+type Idle struct {
+	Next    http.RoundTripper
+	Limit   time.Duration
+	Stalled error                              // the error of a request that Idle has cancelled
+	Broken  func(host string, err error) error // if set, it converts an error in the response body
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t Idle) RoundTrip(r *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	stalled := func() { cancel(t.Stalled) }
+
+	sending := time.AfterFunc(t.Limit, stalled)
+	r = r.WithContext(ctx)
+	if r.Body != nil && r.Body != http.NoBody {
+		r.Body = upload{r.Body, sending, t.Limit}
+	}
+	answer, err := t.Next.RoundTrip(r)
+	sending.Stop()
+	if err != nil {
+		cancel(err)
+		return nil, context.Cause(ctx)
+	}
+
+	receiving := time.AfterFunc(t.Limit, stalled)
+	receiving.Stop()
+	answer.Body = download{t, r.URL.Host, answer.Body, receiving, cancel}
+	return answer, nil
+}
+
+// upload wraps a request body. Its idle timer runs between reads, while the server accepts the data.
+type upload struct {
+	io.ReadCloser
+	timer *time.Timer
+	limit time.Duration
+}
+
+func (u upload) Read(p []byte) (int, error) {
+	u.timer.Stop()
+	defer u.timer.Reset(u.limit)
+	return u.ReadCloser.Read(p)
+}
+
+// download wraps a response body. Its idle timer runs during reads.
+type download struct {
+	idle   Idle
+	host   string
+	body   io.ReadCloser
+	timer  *time.Timer
+	cancel context.CancelCauseFunc
+}
+
+func (d download) Read(p []byte) (int, error) {
+	d.timer.Reset(d.idle.Limit)
+	defer d.timer.Stop()
+	n, err := d.body.Read(p)
+	if err != nil && err != io.EOF && d.idle.Broken != nil {
+		err = d.idle.Broken(d.host, err)
+	}
+	return n, err
+}
+
+func (d download) Close() error {
+	defer d.cancel(nil)
+	return d.body.Close()
+}

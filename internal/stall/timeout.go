@@ -1,0 +1,63 @@
+package stall
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// Activity records when something last arrived from a party. The zero value is ready, and is safe for concurrent use.
+type Activity struct {
+	mu   sync.Mutex
+	last time.Time
+}
+
+// Note records that something has arrived now.
+func (a *Activity) Note() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.last = time.Now()
+}
+
+// SilentFor returns the time since the last arrival.
+func (a *Activity) SilentFor() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return time.Since(a.last)
+}
+
+// WithTimeout returns a context that ends when all parties have been silent for limit, counted from now at the earliest. Its
+// cause then wraps an Error and context.DeadlineExceeded. Call stop when the wait is over.
+func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+
+	var mu sync.Mutex // guards clock, and orders its reset and stop
+	var clock *time.Timer
+	check := func() {
+		silent := limit
+		for _, party := range parties {
+			silent = min(silent, party.SilentFor())
+		}
+		if silent >= limit {
+			cancel(fmt.Errorf("%w: %w", Error(limit), context.DeadlineExceeded))
+			return
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		if ctx.Err() == nil {
+			clock.Reset(limit - silent)
+		}
+	}
+
+	mu.Lock()
+	defer mu.Unlock()
+	clock = time.AfterFunc(limit, check)
+	return ctx, func() {
+		cancel(nil)
+		mu.Lock()
+		defer mu.Unlock()
+		clock.Stop()
+	}
+}

@@ -1,0 +1,57 @@
+package stall
+
+import (
+	"sync"
+	"time"
+)
+
+// timer runs a function at most once, on a goroutine that its owner waits for.
+type timer struct {
+	delay    time.Duration
+	panicked chan any // gets one value when the function has ended
+
+	mu    sync.Mutex
+	clock *time.Timer
+}
+
+func after(delay time.Duration, f func()) *timer {
+	t := &timer{delay: delay, panicked: make(chan any, 1)}
+	t.clock = time.AfterFunc(delay, func() {
+		defer func() { t.panicked <- recover() }()
+		f()
+	})
+	return t
+}
+
+// postpone begins the delay anew, unless it is over.
+func (t *timer) postpone() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.clock.Stop() {
+		t.clock.Reset(t.delay)
+	}
+}
+
+// stop cancels the function, or waits for its end. Call it once. A panic of the function goes on here, where the
+// owner can recover it.
+func (t *timer) stop() (ran bool) {
+	t.mu.Lock()
+	ran = !t.clock.Stop()
+	t.mu.Unlock()
+	if ran {
+		if p := <-t.panicked; p != nil {
+			panic(p)
+		}
+	}
+	return ran
+}
+
+// sleep returns true after d, or false as soon as end is closed.
+func sleep(end <-chan struct{}, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-end:
+		return false
+	}
+}

@@ -1,0 +1,137 @@
+package stall
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Error says for how long a party has been silent.
+type Error time.Duration
+
+func (e Error) Error() string { return "silent for " + time.Duration(e).String() }
+
+// Is reports whether err wraps an Error.
+func Is(err error) bool {
+	_, ok := errors.AsType[Error](err)
+	return ok
+}
+
+// Every calls f again and again, after a pause each time, until ctx ends or stop is called. stop waits for f; call
+// it once.
+func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	t := after(pause, func() {
+		f(ctx)
+		for sleep(ctx.Done(), pause) {
+			f(ctx)
+		}
+	})
+	return func() {
+		cancel()
+		t.stop()
+	}
+}
+
+// steps is the number of parts in which a Watcher counts its limit. A pause of this process counts as one of them.
+const steps = 10
+
+// Watcher ends a call whose party gives no sign of life. It is safe for concurrent use.
+type Watcher struct {
+	// Stop ends the watch and the call's context.
+	Stop func()
+
+	cause  func() error
+	silent atomic.Int32 // steps since the last sign of life
+}
+
+// Watch returns the context for a call that may take any time while its party is alive. The context ends when no
+// ping has succeeded for limit. A call that takes less than a tenth of limit causes no ping.
+func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
+
+	stopCounting := Every(ctx, limit/steps, func(context.Context) {
+		if w.silent.Add(1) >= steps {
+			cancel(Error(limit))
+		}
+	})
+	stopPinging := Every(ctx, limit/steps, func(ctx context.Context) {
+		if ping(ctx) == nil {
+			w.silent.Store(0)
+		}
+	})
+
+	w.Stop = sync.OnceFunc(func() {
+		cancel(nil)
+		stopCounting()
+		stopPinging()
+	})
+	return ctx, w
+}
+
+// Explain returns the error of the call, or an Error if the watch has ended it.
+func (w *Watcher) Explain(err error) error { return explain(err, w.cause()) }
+
+// explain returns err, or the cause with which a call's context has ended, if that is a silence.
+func explain(err, cause error) error {
+	if err != nil && err != io.EOF && Is(cause) {
+		return cause
+	}
+	return err
+}
+
+// Transport watches each request until its answer is closed. A sign of life is a byte of the answer, or any answer
+// of the same host to GET /livez.
+type Transport struct {
+	Next  http.RoundTripper
+	Limit time.Duration // 0: none
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.Limit <= 0 {
+		return t.Next.RoundTrip(r)
+	}
+	ctx, w := Watch(r.Context(), t.Limit, func(ctx context.Context) error { return t.ping(ctx, r) })
+	res, err := t.Next.RoundTrip(r.WithContext(ctx))
+	if err != nil {
+		w.Stop()
+		return nil, w.Explain(err)
+	}
+	res.Body = watchedBody{res.Body, w}
+	return res, nil
+}
+
+func (t Transport) ping(ctx context.Context, call *http.Request) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, call.URL.Scheme+"://"+call.URL.Host+"/livez", nil)
+	if err != nil {
+		return err
+	}
+	r.Header["Authorization"] = call.Header["Authorization"]
+	res, err := t.Next.RoundTrip(r)
+	if err != nil {
+		return err
+	}
+	return res.Body.Close()
+}
+
+type watchedBody struct {
+	body    io.ReadCloser
+	watcher *Watcher
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	n, err := b.body.Read(p)
+	b.watcher.silent.Store(0)
+	return n, b.watcher.Explain(err)
+}
+
+func (b watchedBody) Close() error {
+	defer b.watcher.Stop()
+	return b.body.Close()
+}

@@ -1,0 +1,224 @@
+package clerkpage
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/mail"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/registry"
+)
+
+// maxNote is the length of the longest note, in characters.
+const maxNote = 2000
+
+// view is the page of one application.
+type view struct {
+	*row
+	Asked   *accreditation.Application
+	List    listStatus // of the list in which look-alikes were searched
+	Problem string     // why the clerk's decision is not saved
+	Typed   string     // her note, in that case
+	Owner   string     // the answer to the question about the owner, in that case
+}
+
+// The answers to the question whether the owner is the same.
+const (
+	sameOwner = "same"
+	newOwner  = "new"
+)
+
+// Read names the application and the decisions on it as they are shown. The form sends it back.
+func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
+
+// staleness says what has changed since a form with this value of Read was shown. It is empty if nothing has.
+func (v view) staleness(read string) string {
+	switch {
+	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
+		return "The application has changed since you opened it. Review it again."
+	case read != v.Read():
+		return "Another decision was saved since you opened this application, perhaps in another tab. Review the notes below."
+	}
+	return ""
+}
+
+// Warned names the warnings that are shown, so that the clerk's tick covers no later one.
+func (v view) Warned() string { return digest(v.Warnings()) }
+
+func digest(values ...any) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...)))
+}
+
+// Mail returns a link that drafts an e-mail to the contact. It is empty without such an address.
+func (v view) Mail() string {
+	to, err := mail.ParseAddress(v.Check.Contact)
+	if err != nil {
+		return ""
+	}
+	escape := func(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
+	return fmt.Sprintf("mailto:%s?subject=%s", strings.ReplaceAll(escape(to.Address), "%40", "@"),
+		escape("Your application for accreditation: "+v.Name))
+}
+
+// read fetches an application as it is now.
+func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
+	id, err := input.ID(typed)
+	if err != nil {
+		return v, err
+	}
+
+	// Wait for the list first, so that the application is not out of date by the time it is shown.
+	if _, err := d.cache.current(ctx); err != nil {
+		return v, err
+	}
+	if v.Asked, err = accreditation.FetchApplication(ctx, d.client, id); err != nil {
+		return v, err
+	}
+
+	e := v.Asked.Entry()
+	l := d.cache.update(e)
+	v.List = d.cache.status(l)
+
+	v.row = &row{Entry: *e}
+	v.Alike = l.index.Alike(e)
+	v.Check = d.checks.check(ctx, e, checkAgain)
+	return v, d.notes.fill(v.row)
+}
+
+func (d *Desk) application(w http.ResponseWriter, r *http.Request) error {
+	v, err := d.read(r.Context(), r.FormValue("id"), r.URL.Query().Has("check"))
+	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
+		return d.showEnded(w, r.FormValue("id"), err)
+	}
+	if err != nil {
+		return err
+	}
+	return show(w, http.StatusOK, "application", v.Name, v)
+}
+
+// showEnded shows a revoked or closed organisation with its notes. why says which it is.
+func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
+	id, _ := input.ID(typed) // read has checked it
+	r := &row{Entry: accreditation.Entry{ID: id}}
+	if err := d.notes.fill(r); err != nil {
+		return err
+	}
+
+	r.Entry = lastEntry(d.cache.latest(), id, r.Notes)
+	return show(w, http.StatusOK, "ended", cmp.Or(r.Name, "Organisation"), map[string]any{"Row": r, "Why": why.Error()})
+}
+
+// buttonLabels names each verdict as the application's page does.
+var buttonLabels = map[accreditation.Verdict]string{
+	accreditation.Approved:    "Approve",
+	accreditation.PapersAsked: "Request documents",
+	accreditation.Declined:    "Decline",
+	"":                        "Withdraw decision",
+}
+
+// showUnsaved shows a form that could not be handled, so that the clerk can send it again.
+func (d *Desk) showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
+	id := r.FormValue("id")
+	content := map[string]any{"ID": id, "Form": r.PostForm, "Why": why.Error()}
+	if l := d.cache.latest(); l != nil {
+		content["Name"] = lastEntry(l, registry.ID(id), nil).Name
+	}
+	if r.PostForm.Has("verdict") {
+		content["Decision"] = buttonLabels[accreditation.Verdict(r.PostForm.Get("verdict"))]
+	}
+
+	status, title := describe(why)
+	return show(w, status, "unsaved", title, content)
+}
+
+// decide saves a decision, or only checks the domain again. Any page that it shows has the typed note.
+func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
+	if err := r.ParseForm(); err != nil {
+		return err
+	}
+	text := strings.TrimSpace(strings.ReplaceAll(r.FormValue("note"), "\r\n", "\n"))
+	onlyCheck := r.PostForm.Has("check")
+	v, err := d.read(r.Context(), r.FormValue("id"), onlyCheck)
+	if err != nil {
+		return d.showUnsaved(w, r, err)
+	}
+
+	verdict := accreditation.Verdict(r.FormValue("verdict"))
+	v.Typed = text
+	v.Owner = r.FormValue("owner")
+	if onlyCheck {
+		v.Problem = v.staleness(r.FormValue("read"))
+		return show(w, http.StatusOK, "application", v.Name, v)
+	}
+
+	var epoch uint64
+	if v.Owner == newOwner && v.Asked.MayBeSold() {
+		epoch = v.Accreditation.Epoch + 1
+	}
+	decision := v.Asked.Decide(verdict, epoch, v.Warnings())
+	if r.PostForm.Has("verdict") && v.hasSaved(decision) { // the form was sent twice
+		return showSaved(w, v.ID)
+	}
+
+	v.Problem = cmp.Or(v.staleness(r.FormValue("read")), v.refuse(verdict, r.PostForm))
+	if v.Problem != "" {
+		return show(w, http.StatusConflict, "application", v.Name, v)
+	}
+
+	n := note{Decision: decision, Head: v.Head, At: d.now(), Uses: v.Uses}
+	n.Note = text
+	n.Contact = v.Check.Contact
+	if err := d.notes.add(v.ID, n, len(v.Notes)); err != nil {
+		return d.showUnsaved(w, r, err)
+	}
+	return showSaved(w, v.ID)
+}
+
+// hasSaved reports whether the newest note has this decision on the application as it is now, with the typed text.
+func (v view) hasSaved(d accreditation.Decision) bool {
+	if len(v.Notes) == 0 {
+		return false
+	}
+	last := v.Notes[0]
+	return last.about(&v.Entry) && last.Verdict == d.Verdict && last.Epoch == d.Epoch && last.Note == v.Typed &&
+		slices.Equal(last.Warnings, d.Warnings)
+}
+
+func showSaved(w http.ResponseWriter, id registry.ID) error {
+	w.Header().Set("Location", "./?saved="+string(id))
+	w.WriteHeader(http.StatusSeeOther)
+	return nil
+}
+
+// refuse returns why a decision cannot be saved, or "".
+func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
+	approved := verdict == accreditation.Approved
+	deceptive := accreditation.CheckName(v.Name)
+	switch {
+	case v.Waits == "" && (!approved || v.Alarm() == nil):
+		return "This organisation has nothing awaiting a decision."
+	case !form.Has("verdict") || verdict != "" && !verdict.Known():
+		return "Choose one of the decisions below."
+	case len([]rune(v.Typed)) > maxNote:
+		return fmt.Sprintf("The note is too long. Shorten it to %d characters.", maxNote)
+	case verdict == accreditation.Declined && v.Typed == "":
+		return "Enter your reason in the note."
+	case verdict == accreditation.PapersAsked && v.Typed == "":
+		return "List the documents you need in the note."
+	case approved && deceptive != nil:
+		return "This application cannot be approved: " + deceptive.Error()
+	case approved && v.Asked.MayBeSold() && v.Owner != sameOwner && v.Owner != newOwner:
+		return "Say whether the organisation has the same owner."
+	case approved && len(v.Warnings()) > 0 && form.Get("warned") != v.Warned():
+		return "Review each warning, then tick the box."
+	}
+	return ""
+}

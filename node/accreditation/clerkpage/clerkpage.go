@@ -1,0 +1,141 @@
+// Package clerkpage serves the page on which a clerk decides applications for accreditation. It holds no key and writes
+// nothing to the registry. Its pages have no script.
+//
+// It finds look-alikes in a cached list of all organisations, and in the applications that were opened since. The saved decisions
+// are checked against a fresh list, so the signer is warned of any look-alike that the clerk could not see.
+//
+// Every path begins with a secret token. A cookie would not do: a browser sends it to all ports of this machine.
+//
+// The tests are in the parent directory, as desk*_test.go.
+package clerkpage
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/httpservice"
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/resolver/explorer"
+)
+
+// LinkFile is the file in a desk's directory that has its link, and so keeps its token.
+const LinkFile = "link.txt"
+
+var tokenInLink = regexp.MustCompile(`/([A-Z2-7]{26,})/`)
+
+// Desk is safe for concurrent use.
+type Desk struct {
+	dir, token string
+	client     *client.Client
+	cache      *listCache
+	checks     *domainChecks
+	notes      notes
+	now        func() time.Time
+}
+
+// Open opens the desk in dir, and creates it if needed. c must read linearizably.
+func Open(dir string, c *client.Client, domains *accreditation.Domains, now func() time.Time) (*Desk, error) {
+	if err := durable.MakeDir(dir, 0o700); err != nil {
+		return nil, err
+	}
+	d := &Desk{dir: dir, token: rand.Text(), client: c, checks: newDomainChecks(domains, now), now: now}
+	link, err := os.ReadFile(filepath.Join(dir, LinkFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if found := tokenInLink.FindSubmatch(link); found != nil {
+		d.token = string(found[1])
+	}
+	d.notes, err = openNotes(filepath.Join(dir, "notes.db"))
+	if err != nil {
+		return nil, err
+	}
+	d.cache = newListCache(c, d.notes, now)
+	return d, nil
+}
+
+// Close closes the notes.
+func (d *Desk) Close() error { return d.notes.db.Close() }
+
+// WriteLink writes LinkFile for a desk at this address, and returns the link.
+func (d *Desk) WriteLink(at net.Addr) (string, error) {
+	link := fmt.Sprintf("http://%s/%s/", at, d.token)
+	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
+}
+
+// Serve answers on l, and reads lists and checks domains meanwhile. It returns nil when ctx ends.
+func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
+	work, ctx := errgroup.WithContext(ctx)
+	server := httpservice.HTTPServer(d.handler(), log)
+	server.BaseContext = func(net.Listener) context.Context { return ctx }
+	work.Go(func() error { return httpservice.Serve(server, l) })
+	work.Go(func() error {
+		d.cache.run(ctx)
+		return nil
+	})
+	work.Go(func() error {
+		d.checks.run(ctx, d.cache)
+		return server.Close() // a note is on disk before its answer, so nothing is lost
+	})
+	return work.Wait()
+}
+
+// IsLoopback reports whether a host is this machine, whatever DNS says.
+func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// handler refuses a request that another site in the clerk's browser could have made.
+func (d *Desk) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", handle(d.list))
+	mux.Handle("GET /refresh", handle(d.refresh))
+	mux.Handle("GET /application", handle(d.application))
+	mux.Handle("POST /application", handle(d.decide))
+	mux.Handle("GET /queue.csv", handle(d.spreadsheet))
+	mux.Handle("GET /decisions.json", handle(d.decisions))
+	mux.HandleFunc("GET /style.css", explorer.ServeStyle)
+	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFileFS(httpservice.NoStoreForErrors(w), r, files, "pages/desk.css")
+	})
+	routes := http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+d.token, mux))
+
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; "+
+			"base-uri 'none'; frame-ancestors 'none'")
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("Referrer-Policy", "same-origin")
+		h.Set("Cross-Origin-Resource-Policy", "same-origin")
+		h.Set("Cache-Control", "no-store")
+
+		token, _, below := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+		switch {
+		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // DNS rebinding
+			http.Error(w, "This page is only available at a loopback address, such as 127.0.0.1.", http.StatusForbidden)
+		case subtle.ConstantTimeCompare([]byte(token), []byte(d.token)) != 1:
+			http.Error(w, "The link's access token is missing or wrong. Ask the person who started dcann org desk for the full link.",
+				http.StatusForbidden)
+		case !below:
+			http.Redirect(w, r, "/"+d.token+"/", http.StatusFound)
+		default:
+			r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
+			routes.ServeHTTP(w, r)
+		}
+	})
+}

@@ -1,0 +1,292 @@
+package clerkpage
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// row is an entry with the clerk's notes on it, newest first.
+type row struct {
+	accreditation.Entry
+	Notes []note
+
+	reopened bool // it waits although it is declined: see setNotes
+}
+
+// Decided returns the newest note if it is about the application as it is now. If nothing waits, it returns that of
+// Alarm. Otherwise the verdict is empty.
+func (r *row) Decided() note {
+	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
+		return r.Notes[0]
+	}
+	if n := r.Alarm(); n != nil && r.Waits == "" {
+		return *n
+	}
+	return note{}
+}
+
+// toSign reports whether the row's decision waits for a signature.
+func (r *row) toSign() bool {
+	n := r.Decided()
+	isInForce := r.reopened && n.Verdict == accreditation.Declined
+	return r.Waits != "" && n.NeedsSignature() && !isInForce
+}
+
+// StillInFile returns a decision that she has changed since it went into a file, or nil.
+func (r *row) StillInFile() *note {
+	now := r.Decided()
+	for _, n := range r.Notes {
+		inFile := r.Waits != "" && !n.Saved.IsZero() && n.about(&r.Entry)
+		if inFile && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
+			return &n
+		}
+	}
+	return nil
+}
+
+// Overtaken reports whether the application has changed since her last decision.
+func (r *row) Overtaken() bool {
+	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
+}
+
+// settled reports whether the page has nothing to show of an organisation.
+func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
+
+// rows returns what waits and what is in force against the clerks' decision, oldest first, without look-alikes.
+func (d *Desk) rows(l *listing) ([]*row, error) {
+	rows := make([]*row, len(l.open))
+	for i, e := range l.open {
+		rows[i] = &row{Entry: *e}
+		rows[i].Check, _ = d.checks.result(e)
+	}
+
+	if err := d.notes.fill(rows...); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(rows, (*row).settled), nil
+}
+
+const rowsPerPage = 50
+
+// position sorts as the rows of a list do: the open ones first, and each part as accreditation.OldestFirst.
+func (r *row) position() string {
+	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
+}
+
+// pageOf returns the rows from a position on, and the position of the next page, or "". A row's number would not do, because
+// a colleague's decisions take rows out of the list meanwhile.
+func pageOf(rows []*row, from string) (page []*row, next string) {
+	start, _ := slices.BinarySearchFunc(rows, from, func(r *row, from string) int { return strings.Compare(r.position(), from) })
+	page = rows[start:]
+	if len(page) <= rowsPerPage {
+		return page, ""
+	}
+	return page[:rowsPerPage], page[rowsPerPage].position()
+}
+
+type tab struct {
+	Verdict accreditation.Verdict
+	Label   string
+	Count   int64
+	Current bool
+}
+
+// rereadWait limits the delay of a list for the check whether its decisions were submitted.
+const rereadWait = 2 * time.Second
+
+// currentRows is rows for the cached list. It reads those organisations again whose decisions have gone out to be signed.
+func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
+	l, err := d.cache.current(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	rows, err := d.rows(l)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	var sent []registry.ID
+	for _, row := range rows {
+		if row.Waits != "" && row.isInFile() {
+			sent = append(sent, row.ID)
+		}
+	}
+	if sent == nil {
+		return l, rows, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, rereadWait)
+	defer cancel()
+	entries, _ := accreditation.Reread(ctx, d.client, sent) // the page says how old the list is
+	for _, e := range entries {
+		l = d.cache.update(e)
+	}
+	rows, err = d.rows(l)
+	return l, rows, err
+}
+
+// list shows the rows with one verdict, or the open and settled ones that match a search.
+func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
+	l, rows, err := d.currentRows(r.Context())
+	if err != nil {
+		return err
+	}
+
+	q := r.URL.Query()
+	verdict := accreditation.Verdict(q.Get("show"))
+	words := strings.Fields(names.Fold(q.Get("q")))
+	tabs := []tab{{Label: "To review"}, {Verdict: accreditation.PapersAsked, Label: "Documents requested"},
+		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
+	for i := range tabs {
+		tabs[i].Current = tabs[i].Verdict == verdict && len(words) == 0
+		for _, row := range rows {
+			if row.Decided().Verdict == tabs[i].Verdict {
+				tabs[i].Count++
+			}
+		}
+	}
+
+	var toSign int64
+	for _, row := range rows {
+		if row.toSign() {
+			toSign++
+		}
+	}
+
+	saved := savedIn(rows, q.Get("saved"))
+	alarms := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Alarm() == nil })
+	if len(words) == 0 {
+		rows = slices.DeleteFunc(rows, func(row *row) bool { return row.Decided().Verdict != verdict })
+	} else if rows, err = d.search(l, rows, words); err != nil {
+		return err
+	}
+
+	page, next := pageOf(rows, q.Get("from"))
+	l.addLookAlikes(page...)
+
+	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "ToSign": toSign, "Saved": saved,
+		"Rows": page, "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": next,
+		"Alarms": alarms, "List": d.cache.status(l)})
+}
+
+// refresh waits for a fresh list, and then redirects to it. So reloading that list does not start another scan.
+func (d *Desk) refresh(w http.ResponseWriter, r *http.Request) error {
+	if _, err := d.cache.fresh(r.Context()); err != nil {
+		return err
+	}
+
+	w.Header().Set("Location", "./?"+r.URL.Query().Encode())
+	w.WriteHeader(http.StatusSeeOther)
+	return nil
+}
+
+// savedIn returns the row with this identifier, or nil.
+func savedIn(rows []*row, id string) *row {
+	if i := slices.IndexFunc(rows, func(r *row) bool { return string(r.ID) == id }); i >= 0 {
+		return rows[i]
+	}
+	return nil
+}
+
+func (d *Desk) offer(w http.ResponseWriter, mediaType, name, extension string) {
+	w.Header().Set("Content-Type", mediaType)
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+d.now().UTC().Format("-2006-01-02-1504")+extension+`"`)
+}
+
+func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
+	l, err := d.cache.fresh(r.Context())
+	if err != nil {
+		return err
+	}
+	rows, err := d.rows(l)
+	if err != nil {
+		return err
+	}
+	l.addLookAlikes(rows...)
+
+	entries := make([]*accreditation.Entry, len(rows))
+	cells := map[registry.ID][]string{}
+	for i, row := range rows {
+		n := row.Decided()
+		alert := ""
+		switch {
+		case row.unapproved() != nil:
+			alert = "accredited without your approval"
+		case row.Alarm() != nil:
+			alert = "an earlier decision is in force, not your last one"
+		case n.EndsGrants():
+			alert = "approved as sold, which ends all the permissions that people have given it"
+		}
+		entries[i] = &row.Entry
+		cells[row.ID] = []string{string(n.Verdict), n.Note, alert}
+	}
+
+	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
+	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note", "alert"},
+		func(e *accreditation.Entry) []string { return cells[e.ID] }) // an error means that the browser has gone
+	return nil
+}
+
+// reportedFor is how long the file of decisions tells of one that needs no signature.
+const reportedFor = 7 * 24 * time.Hour
+
+// decisions answers with the file for dcann sign. A decision that needs a signature stays in it until it is in force.
+func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
+	l, err := d.cache.fresh(r.Context())
+	if err != nil {
+		return err
+	}
+	rows, err := d.rows(l)
+	if err != nil {
+		return err
+	}
+	about, err := d.client.Registry(r.Context())
+	if err != nil {
+		return err
+	}
+
+	var all []accreditation.Decision
+	var unsaved []*row
+	for _, row := range rows {
+		n := row.Decided()
+		n.Public = n.Public && row.toSign()
+		if n.Verdict == "" || !row.toSign() && (n.NeedsSignature() || d.now().Sub(n.At) > reportedFor) {
+			continue
+		}
+
+		l.addLookAlikes(row)
+		for _, other := range row.Alike {
+			if !slices.ContainsFunc(n.Warnings, func(seen string) bool { return strings.Contains(seen, string(other.ID)) }) {
+				n.Warnings = append(n.Warnings, "since the decision: "+other.String())
+			}
+		}
+		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
+			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
+		}
+
+		all = append(all, n.Decision)
+		if row.toSign() && n.Saved.IsZero() {
+			unsaved = append(unsaved, row)
+		}
+	}
+
+	f, err := accreditation.NewFile(about.Policy, all)
+	if err != nil {
+		return err
+	}
+	if err := d.notes.markSaved(unsaved, d.now()); err != nil {
+		return err
+	}
+
+	d.offer(w, "application/json", "decisions", ".json")
+	_, _ = w.Write(f.Bytes()) // an error means that the browser has gone
+	return nil
+}

@@ -1,0 +1,82 @@
+package clerkpage
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/accreditation"
+	"github.com/dcann/dcann/registry"
+)
+
+// listing is the registry's list at one time, with the applications that the clerk has opened since. It is immutable.
+type listing struct {
+	began time.Time     // when its scan began
+	took  time.Duration // how long its scan took
+
+	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan has found them
+	newer  map[registry.ID]*accreditation.Entry // opened since the scan began, and different from the listed ones
+	index  accreditation.Index
+
+	// open has the entries that the page may have to show, oldest first. So a view does not touch the settled organisations.
+	open []*accreditation.Entry
+}
+
+// newListing indexes the result of accreditation.List.
+func newListing(all []*accreditation.Entry, notes notes) (*listing, error) {
+	l := &listing{
+		listed: make(map[registry.ID]*accreditation.Entry, len(all)),
+		newer:  map[registry.ID]*accreditation.Entry{},
+		index:  accreditation.NewIndex(all),
+	}
+
+	for _, e := range all {
+		l.listed[e.ID] = e
+
+		r := &row{Entry: *e}
+		if err := notes.fill(r); err != nil {
+			return nil, err
+		}
+		if !r.settled() {
+			l.open = append(l.open, e)
+		}
+	}
+	return l, nil
+}
+
+// entry returns the newest entry of an organisation, or nil.
+func (l *listing) entry(id registry.ID) *accreditation.Entry {
+	return cmp.Or(l.newer[id], l.listed[id])
+}
+
+// with returns a listing that has e in place of the organisation's earlier entry.
+func (l *listing) with(e *accreditation.Entry) *listing {
+	if known := l.entry(e.ID); known != nil && sameApplication(known, e) {
+		return l
+	}
+
+	next := *l
+	next.newer = maps.Clone(l.newer)
+	next.newer[e.ID] = e
+	next.index = l.index.With(slices.SortedFunc(maps.Values(next.newer), accreditation.OldestFirst))
+
+	others := slices.DeleteFunc(slices.Clone(l.open), func(other *accreditation.Entry) bool { return other.ID == e.ID })
+	at, _ := slices.BinarySearchFunc(others, e, accreditation.OldestFirst)
+	next.open = slices.Insert(others, at, e)
+	return &next
+}
+
+// sameApplication also compares the uses that wait, because their approval changes neither the head nor the status.
+func sameApplication(a, b *accreditation.Entry) bool {
+	return a.Head == b.Head && a.Accreditation == b.Accreditation && slices.Equal(a.Uses, b.Uses)
+}
+
+// addLookAlikes fills in the look-alikes of the rows that wait.
+func (l *listing) addLookAlikes(rows ...*row) {
+	for _, r := range rows {
+		if r.Waits != "" {
+			r.Alike = l.index.Alike(&r.Entry)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+// Package recorddiff tells how the answer for an identifier differs from the last one, and keeps the last answers in a
+// file. An outage is no change: it says nothing of the record.
+//
+// Start at Compare. store.go has the file.
+package recorddiff
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Change is one difference between two answers.
+type Change struct {
+	What string `json:"what"`          // such as status, strand or key
+	Name string `json:"name,omitzero"` // of the strand or the key
+	Was  string `json:"was,omitzero"`  // empty for something new
+	Now  string `json:"now,omitzero"`  // empty for something that is gone
+}
+
+func (c Change) String() string {
+	what := strings.TrimSpace(c.What + " " + c.Name)
+	switch {
+	case c.Was == "":
+		return fmt.Sprintf("%s is new: %s", what, c.Now)
+	case c.Now == "":
+		return fmt.Sprintf("%s is gone: it was %s", what, c.Was)
+	}
+	return fmt.Sprintf("%s: %s -> %s", what, c.Was, c.Now)
+}
+
+// Facts are what an answer says, without what changes by itself, such as the time of its proof. A key is Change.What,
+// and after a space Change.Name.
+type Facts map[string]string
+
+// Status is the status of the record, or why there is none.
+func (f Facts) Status() string { return f["status"] }
+
+// unknown is the value of a fact that an outage hides.
+const unknown = "?"
+
+// Refused returns the facts of a refusal. They are nil if it says nothing of the record.
+func Refused(refusal *registry.Error) Facts {
+	switch refusal.Kind {
+	case registry.NotFound, registry.Gone:
+		return Facts{"status": string(refusal.Kind)}
+	case registry.InTransit:
+		return Facts{"status": string(registry.Moved), "moving-to": string(refusal.Country)}.present()
+	case registry.Suspended:
+		return Facts{"status": string(registry.CountrySuspended)}
+	case registry.Misdirected:
+		return Facts{"status": untrusted}
+	}
+	return nil
+}
+
+// untrusted is the status of a record in a country that the asker has no registry of.
+const untrusted = "country-untrusted"
+
+// Of returns the facts of a record. They are nil if it is an earlier answer that stands in during an outage.
+func Of(r *wire.Record) Facts {
+	f := Facts{"status": string(r.Status), "moving-to": string(r.To)}
+	if r.Proof != nil && r.Proof.Stale {
+		return nil
+	}
+	if r.Status != registry.Active {
+		return f.present()
+	}
+
+	if r.Proof != nil {
+		country, _ := proof.SplitOrigin(r.Proof.Origin)
+		f["country"] = string(country)
+	}
+	f["operation"] = fmt.Sprintf("%d (%s)", r.Seq, r.Head)
+	if o := r.Organisation; o != nil {
+		f["standing"] = string(o.Status)
+		f["epoch"] = fmt.Sprint(o.Epoch)
+		f["accredited-uses"] = usesText(r.AccreditedUses)
+	}
+	f.addContent(r.Record)
+
+	for _, s := range r.Strands {
+		f["strand "+s.ID] = strings.Join(s.Endpoint, " ")
+		if s.Withheld == registry.CountryUnreachable {
+			f["strand "+s.ID] = unknown
+		} else if s.Withheld != "" {
+			f["strand "+s.ID] = "withheld (" + string(s.Withheld) + ")"
+		}
+		f["strand-provider "+s.ID] = string(s.Provider)
+		f["strand-path "+s.ID] = s.Path
+		f["strand-classes "+s.ID] = strings.Join(s.Class, " ")
+		f["strand-tags "+s.ID] = strings.Join(s.Tags, " ")
+	}
+	return f.present()
+}
+
+// addContent adds the facts of a signed record.
+func (f Facts) addContent(signed []byte) {
+	var c struct {
+		Rotation     []string            `json:"rotation"`
+		Keys         []registry.Key      `json:"keys"`
+		Name         string              `json:"name"`
+		LEI          string              `json:"lei"`
+		Jurisdiction string              `json:"jurisdiction"`
+		Domain       string              `json:"domain"`
+		Roles        []string            `json:"roles"`
+		Endpoints    []registry.Endpoint `json:"endpoints"`
+	}
+	_ = wire.Decode(signed, &c) // a change of an unreadable part shows as an operation
+
+	f["rotation-keys"] = strings.Join(c.Rotation, " ")
+	f["roles"] = strings.Join(c.Roles, " ")
+	f["name"] = c.Name
+	f["lei"] = c.LEI
+	f["jurisdiction"] = c.Jurisdiction
+	f["domain"] = c.Domain
+	for _, e := range c.Endpoints {
+		f["endpoints"] = strings.TrimSpace(f["endpoints"] + " " + e.URL)
+	}
+
+	for _, k := range c.Keys {
+		f["key "+k.ID] = fmt.Sprintf("%s %s", k.Key, k.Use)
+		if k.Retired != nil {
+			f["key "+k.ID] += " retired"
+		}
+	}
+}
+
+func usesText(uses []registry.Purpose) string {
+	if len(uses) == 0 {
+		return ""
+	}
+	text, _ := wire.Encode(uses) // they were decoded
+	return string(text)
+}
+
+func (f Facts) present() Facts {
+	maps.DeleteFunc(f, func(_, value string) bool { return value == "" })
+	return f
+}
+
+// Compare returns the changes between two answers, and the facts to compare the next answer with. was is nil for the
+// first answer, which has no changes.
+//
+// Without a record, only the status changes. The other facts are kept unless the record is erased, so that one that comes
+// back is compared with what it was.
+func Compare(was, now Facts) (changes []Change, keep Facts) {
+	keep = maps.Clone(now)
+	if was == nil {
+		return nil, keep
+	}
+
+	status := now.Status()
+	erased := status == string(registry.Erased) || status == string(registry.Gone)
+	mayReturn := status != string(registry.Active) && !erased
+
+	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
+	slices.Sort(names)
+	for _, fact := range slices.Compact(names) {
+		before := was[fact]
+		after := now[fact]
+		hiddenByOutage := after == unknown && before != ""
+		awayForNow := after == "" && mayReturn && fact != "moving-to"
+		goneWithRecord := after == "" && status != string(registry.Active)
+		switch {
+		case hiddenByOutage, awayForNow:
+			keep[fact] = before
+		case after == unknown: // a new strand: its endpoint is reported once it is known
+			delete(keep, fact)
+		case before == after, before == unknown, goneWithRecord: // nothing to report
+		default:
+			what, name, _ := strings.Cut(fact, " ")
+			changes = append(changes, Change{what, name, before, after})
+		}
+	}
+
+	if len(changes) > 1 { // the others say what the operation did
+		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
+	}
+	return changes, keep
+}

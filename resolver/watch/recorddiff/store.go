@@ -1,0 +1,142 @@
+package recorddiff
+
+import (
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/dcann/dcann/internal/durable"
+	"github.com/dcann/dcann/internal/formatversion"
+	"github.com/dcann/dcann/registry"
+)
+
+// Store keeps the facts of the last answers in a file, which one process at a time can use.
+type Store struct{ db *bolt.DB }
+
+// The one bucket has the facts of each identifier as JSON, and the version of the format.
+var (
+	bucket     = []byte("dcann-watch")
+	versionKey = []byte("v")
+)
+
+const version = 1
+
+// Open opens the file at path, or makes it.
+func Open(path string) (*Store, error) { return open(path, time.Millisecond) }
+
+// open waits for so long if another process has the file.
+func open(path string, wait time.Duration) (*Store, error) {
+	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
+		return nil, err
+	}
+	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: wait})
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, fmt.Errorf("another dcann is using %s", path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be opened as the state of dcann watch: %w", path, err)
+	}
+
+	if err := checkFormat(db); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return &Store{db}, nil
+}
+
+// checkFormat refuses a foreign or newer file. It writes only to an empty one.
+func checkFormat(db *bolt.DB) error {
+	tx, err := db.Begin(true)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+
+	if b := tx.Bucket(bucket); b != nil {
+		stored, _ := strconv.Atoi(string(b.Get(versionKey)))
+		return formatversion.Check(db.Path(), stored, version)
+	}
+	if other, _ := tx.Cursor().First(); other != nil {
+		return fmt.Errorf("%s is not a state file of dcann watch", db.Path())
+	}
+
+	b, err := tx.CreateBucket(bucket)
+	if err != nil {
+		return err
+	}
+	if err := b.Put(versionKey, []byte(strconv.Itoa(version))); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+// read returns the stored facts of an identifier, or nil.
+func read(tx *bolt.Tx, id registry.ID) (facts Facts, _ error) {
+	text := tx.Bucket(bucket).Get([]byte(id))
+	if text != nil && json.Unmarshal(text, &facts) != nil {
+		return nil, fmt.Errorf("the state file %s is damaged: delete it to start again; "+
+			"changes made before the next lookup will not be reported", tx.DB().Path())
+	}
+	return facts, nil
+}
+
+// Close closes the file.
+func (s *Store) Close() error { return s.db.Close() }
+
+// Seen is an answer for an identifier.
+type Seen struct {
+	ID    registry.ID
+	Facts Facts
+
+	// Shared is the last answer that any version of the list has got, or nil: see the type Shared.
+	Shared Facts
+}
+
+// Update compares answers with the last ones. It calls tell with the index of each, and says whether that is the first for its
+// identifier. The answers are kept only after tell has succeeded for all. So after a crash a change may be told again, and none
+// is lost.
+func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Change) error) error {
+	tx, err := s.db.Begin(true)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+
+	b := tx.Bucket(bucket)
+	written := false
+	for i, seen := range answers {
+		was, err := read(tx, seen.ID)
+		if err != nil {
+			return err
+		}
+
+		changes, keep := seen.since(was)
+		first := was == nil && seen.Shared == nil
+		if err := tell(i, first, changes); err != nil {
+			return err
+		}
+
+		if maps.Equal(was, keep) {
+			continue
+		}
+		text, err := json.Marshal(keep)
+		if err != nil {
+			return err
+		}
+		if err := b.Put([]byte(seen.ID), text); err != nil {
+			return err
+		}
+		written = true
+	}
+
+	if !written {
+		return nil
+	}
+	return tx.Commit()
+}
