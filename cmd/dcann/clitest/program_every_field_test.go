@@ -118,7 +118,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 		return recorddiff.Of(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
 			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
-	record.expectNoticed(t, "changes.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
+	record.expectNoticed(t, "recorddiff.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
 		".Strands", ".Endpoints.Protocol") // dcann watch reports these only as a new operation
 }
 
@@ -174,7 +174,7 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 
 	answer := f.record(f.node, id)
 	facts := recorddiff.Of(withStrand(answer, strand.value))
-	strand.expectNoticed(t, "changes.Of", func(s registry.Strand) bool {
+	strand.expectNoticed(t, "recorddiff.Of", func(s registry.Strand) bool {
 		return !maps.Equal(recorddiff.Of(withStrand(answer, s)), facts)
 	}, ".Visibility") // it sees only public strands
 

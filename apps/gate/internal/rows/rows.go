@@ -88,7 +88,7 @@ const (
 	PrefixRemains        = "zl/" // + alias of a passport + "/" + a deleted place's folder that the upstream may still have: Remains
 	PrefixReserved       = "zm/" // + such a folder: the alias
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
-	PrefixPass           = "zp/" // + name of a pass: passes.Row
+	PrefixPass           = "zp/" // + name of a pass: storewalk.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 	PrefixInvitedFolder  = "zt/" // + a folder at the upstream: the hash of the code of its last invitation
