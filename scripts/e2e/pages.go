@@ -35,7 +35,7 @@ const Servers = "\n## Three servers\n"
 // ProcedurePages have the operator's procedures. Their commands name machines and need systemd, so the suite runbook types them.
 var ProcedurePages = []string{
 	"docs/operating.md", "docs/runbook.md", "docs/disaster.md",
-	"docs/guides/keys.md", "docs/guides/replicas.md", "docs/guides/restoring.md",
+	"docs/guides/keys.md", "docs/guides/restoring.md",
 }
 
 // ShellBlock finds commands and, if a text block follows, the sample of their output.
