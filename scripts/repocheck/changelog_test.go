@@ -1,8 +1,10 @@
 package repocheck
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/dcann/dcann/scripts/e2e"
@@ -17,30 +19,49 @@ func firstGroups(pattern, text string) []string {
 	return groups
 }
 
-// TestChangelogListsEveryRelease checks that the output of dcann version leads to a row of the changelog, and that the next
-// release has an entry.
-func TestChangelogListsEveryRelease(t *testing.T) {
+// nextRelease returns the N of the next release, 0.N.0. The manual tells users that the Nth commit of scripts/released/commits
+// is the release 0.N.0, so any other numbering must change that page too.
+func nextRelease(t *testing.T) int {
+	t.Helper()
+	return len(firstGroups(`(?m)^([0-9a-f]{40})`, e2e.ReadFile(t, "scripts/released/commits"))) + 1
+}
+
+// releaseRow matches a row of the table of releases, and captures the N of its first and last release.
+var releaseRow = regexp.MustCompile(`(?m)^\| \d+ \| 0\.(\d+)\.0 \| 0\.(\d+)\.0 \|$`)
+
+// TestManualListsEveryRelease checks that each number that dcann version can print is in exactly one row of the table of releases.
+func TestManualListsEveryRelease(t *testing.T) {
 	t.Parallel()
-	changelog := e2e.ReadFile(t, "CHANGELOG.md")
+	var listed []int
+	for _, row := range releaseRow.FindAllStringSubmatch(e2e.ReadFile(t, e2e.OlderData), -1) {
+		first, _ := strconv.Atoi(row[1]) // the pattern allows only digits
+		last, _ := strconv.Atoi(row[2])
+		for n := first; n <= last; n++ {
+			listed = append(listed, n)
+		}
+	}
+	slices.Sort(listed)
 
-	released := firstGroups(`(?m)^([0-9a-f]{12})`, e2e.ReadFile(t, "scripts/released/commits"))
-	slices.Reverse(released)
-	listed := firstGroups(`\| ([0-9a-f]{12}) \|`, changelog)
-	if !slices.Equal(listed, released) {
-		t.Errorf("the table of CHANGELOG.md has the commits %v, want those of scripts/released/commits: %v", listed, released)
+	var want []int
+	for n := range nextRelease(t) {
+		want = append(want, n+1)
+	}
+	if !slices.Equal(listed, want) {
+		t.Errorf("the table of %s has the releases %v, want %v: those of scripts/released/commits, and the next", e2e.OlderData, listed, want)
+	}
+}
+
+// TestNextReleaseHasOneNumber checks that the changelog, the program and the libraries all have the next release's number.
+// pip and npm tell an upgrade from the installed library by that number.
+func TestNextReleaseHasOneNumber(t *testing.T) {
+	t.Parallel()
+	want := []string{fmt.Sprintf("0.%d.0", nextRelease(t))}
+
+	entries := firstGroups(`(?m)^## ([0-9.]+)$`, e2e.ReadFile(t, "CHANGELOG.md"))
+	if !slices.Equal(entries, want) {
+		t.Errorf("CHANGELOG.md has the entries %v, want only that of the next release, %v", entries, want)
 	}
 
-	rows := firstGroups(`(?m)^\| ([0-9.]+) \|`, changelog)
-	if len(rows) != len(released)+1 {
-		t.Fatalf("the table of CHANGELOG.md has %d rows, want %d: one for each release, and one for the next", len(rows), len(released)+1)
-	}
-
-	entries := firstGroups(`(?m)^## ([0-9.]+)$`, changelog)
-	if !slices.Equal(entries, rows[:1]) {
-		t.Errorf("CHANGELOG.md has the entries %v, want only that of the next release, %s", entries, rows[0])
-	}
-
-	// pip and npm tell an upgrade from the installed library by these numbers.
 	for _, stamp := range []struct{ file, pattern string }{
 		{"cmd/dcann/internal/root/version.go", `const release = "(.*)"`},
 		{"registry/client/python/pyproject.toml", `(?m)^version = "(.*)"`},
@@ -48,8 +69,8 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 		{"registry/client/js/package-lock.json", `"name": "@dcann/client",\s+"version": "(.*)"`},
 	} {
 		numbers := slices.Compact(firstGroups(stamp.pattern, e2e.ReadFile(t, stamp.file)))
-		if !slices.Equal(numbers, rows[:1]) {
-			t.Errorf("%s has the release %v, want the changelog's newest, %s", stamp.file, numbers, rows[0])
+		if !slices.Equal(numbers, want) {
+			t.Errorf("%s has the release %v, want the next release, %v", stamp.file, numbers, want)
 		}
 	}
 }

@@ -30,11 +30,10 @@ func TestPagesHideNoCommands(t *testing.T) {
 	}
 }
 
-// TestIndexListsPages checks that each index leads to its pages, and the README to the registry's index and the front pages.
+// TestIndexListsPages checks that the manual's index links to every page, and the README to each page directly in docs.
 func TestIndexListsPages(t *testing.T) {
 	t.Parallel()
-	const registryIndex = "docs/README.md"
-	const appsIndex = "docs/apps/README.md"
+	const index = "docs/README.md"
 	readme := e2e.ReadFile(t, "README.md")
 
 	for _, page := range e2e.Pages(t)[1:] {
@@ -42,10 +41,6 @@ func TestIndexListsPages(t *testing.T) {
 			t.Errorf("README.md has no link to %s", page)
 		}
 
-		index := registryIndex
-		if path.Dir(page) == path.Dir(appsIndex) && page != appsIndex {
-			index = appsIndex
-		}
 		target := strings.TrimPrefix(page, path.Dir(index)+"/")
 		if page != index && !strings.Contains(e2e.ReadFile(t, index), "]("+target+")") {
 			t.Errorf("%s has no link to %s", index, page)
@@ -80,7 +75,7 @@ func TestPagesNameNoCommits(t *testing.T) {
 		text := e2e.ReadFile(t, page)
 		for _, commit := range releases {
 			if strings.Contains(text, commit) {
-				t.Errorf("%s names the release %s: use its number from CHANGELOG.md", page, commit)
+				t.Errorf("%s names the release %s: use its number, such as 0.14.0", page, commit)
 			}
 		}
 	}
