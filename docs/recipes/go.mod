@@ -5,7 +5,7 @@ go 1.27.0
 require (
 	github.com/MicahParks/keyfunc/v3 v3.9.2
 	github.com/golang-jwt/jwt/v5 v5.5.0
-	github.com/lestrrat-go/jwx/v4 v4.10.0
+	github.com/lestrrat-go/jwx/v4 v4.11.0
 )
 
 require (

@@ -7,7 +7,7 @@ require (
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/go-jose/go-jose/v4 v4.1.9
 	github.com/golang-jwt/jwt/v5 v5.5.0
-	github.com/lestrrat-go/jwx/v4 v4.10.0
+	github.com/lestrrat-go/jwx/v4 v4.11.0
 )
 
 require (
