@@ -64,7 +64,7 @@ type Role struct {
 // Before that it returns "".
 func (r Role) Warning(now time.Time) string {
 	left := r.Expires.Sub(now)
-	remedy := "dcann zone keep does not run, or its files do not get here"
+	remedy := "dcann zone keep is not running, or its files do not reach this machine"
 	if r.Validity == BoardValidity {
 		remedy = "the board must sign again (dcann zone propose --renew)"
 	}

@@ -43,7 +43,7 @@ type Config struct {
 	// Admin is the address for the operator's commands, which give full control: "unix:<path>", a loopback
 	// host:port, or "off". Default unix:<Data>/admin.sock. Calls to host:port need the bearer token that
 	// the node writes to <Data>/admin.token at each start.
-	Admin string `setting:"own" help:"admin address: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)"`
+	Admin string `setting:"own" help:"admin socket: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)"`
 
 	// Country is the country of the registry, two lower-case letters. It can never change.
 	// Default: the country in Policy, or xz with Dev.

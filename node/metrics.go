@@ -76,7 +76,7 @@ func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Statu
 	if log, ok := n.log.Handler().(interface{ Dropped() uint64 }); ok {
 		dropped = log.Dropped()
 	}
-	out.Counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone.",
+	out.Counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the server log was slow or gone.",
 		dropped)
 }
 
@@ -94,7 +94,7 @@ func abilityGrades(faults []wire.HealthFault) map[wire.Ability]float64 {
 // memberMetrics are the leader's. A member that has never answered has no clock offset and no lag.
 func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
 	for _, m := range members {
-		out.Gauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.",
+		out.Gauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is healthy.",
 			metric.OneIf(m.Healthy), "member", m.Name)
 		out.Gauge("dcann_member_state_differs",
 			"1 if a member's state is not that of the majority, as the leader finds every minute.",
@@ -160,7 +160,7 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 	if status.Fresh {
 		staleness = status.Staleness.Seconds()
 	}
-	out.Gauge("dcann_staleness_seconds", "What this node shows may be so old; +Inf before it has caught up.", staleness)
+	out.Gauge("dcann_staleness_seconds", "How old this node's data may be; +Inf before it has caught up.", staleness)
 	out.Gauge("dcann_raft_commit_index", "Index that a majority has, as far as this node knows.", float64(status.Commit))
 	out.Gauge("dcann_raft_applied_index", "Index that the state shows.", float64(status.Applied))
 	out.Gauge("dcann_raft_durable_index", "Index that the state on disk holds.", float64(status.Durable))
@@ -171,13 +171,13 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 	writes := status.LogWrites
 	out.Histogram("dcann_raft_log_write_seconds", "Time of a write to the Raft log, fsync included.",
 		writes.Count, writes.Sum.Seconds(), writes.Counts)
-	out.Gauge("dcann_raft_log_stalled_seconds", "How long the write to the log under way has taken.", status.LogStalled.Seconds())
+	out.Gauge("dcann_raft_log_stalled_seconds", "How long the current write to the Raft log has taken.", status.LogStalled.Seconds())
 	out.Gauge("dcann_raft_log_bytes", "Bytes of the entries in the Raft log.", float64(status.LogBytes))
 
 	out.Gauge("dcann_raft_queued_commands", "Commands that wait for a batch.", float64(status.Queued))
 	out.Counter("dcann_raft_batches_total", "Batches proposed.", status.Batches)
 	out.Counter("dcann_raft_commands_total", "Commands proposed in them.", status.Commands)
-	out.Counter("dcann_raft_states_sent_total", "Whole states made for nodes that the log does not reach.", status.StatesSent)
+	out.Counter("dcann_raft_states_sent_total", "Snapshots made for nodes that are too far behind the Raft log.", status.StatesSent)
 	out.Counter("dcann_forwards_total", "Writes that this node sent to the leader.", status.Forwarded)
 	out.Counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer.", status.ForwardErrors)
 }
@@ -193,8 +193,8 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 		"Age of the oldest erasure whose data is still in a file; 0 if there is none.", status.ErasurePending.Seconds())
 
 	scrub := s.store.ScrubStatus()
-	out.Gauge("dcann_scrub_progress_ratio", "How far the running scrub of the tables is; 1 if none runs.", scrub.Progress)
-	out.Counter("dcann_scrub_compacted_bytes_total", "Bytes that compactions wrote during the steps of scrubs.",
+	out.Gauge("dcann_scrub_progress_ratio", "Progress of the running erasure scrub of the tables; 1 if none runs.", scrub.Progress)
+	out.Counter("dcann_scrub_compacted_bytes_total", "Bytes that compactions wrote during the steps of erasure scrubs.",
 		scrub.CompactedBytes)
 	out.Gauge("dcann_scrub_largest_compaction_bytes", "Bytes that the largest of these compactions read.",
 		float64(scrub.LargestCompaction))
@@ -218,7 +218,7 @@ func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status)
 	if p := s.store.Log().Published(); p != nil {
 		publishedAge = max(0, time.Since(p.Time).Seconds())
 	}
-	out.Gauge("dcann_journal_entries", "Entries of the journal.", float64(s.store.NextPosition()))
-	out.Gauge("dcann_log_entries", "Entries of the journal that are in the log.", float64(s.store.LogSize()))
+	out.Gauge("dcann_journal_entries", "Entries of the log, published or not.", float64(s.store.NextPosition()))
+	out.Gauge("dcann_log_entries", "Entries of the log that this node has hashed into its Merkle tree.", float64(s.store.LogSize()))
 	out.Gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", publishedAge)
 }

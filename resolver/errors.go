@@ -135,7 +135,7 @@ func classify(err error) *Error {
 		e.Kind = Unreachable
 	// Any other rejection is an unproved claim by the node.
 	case kind != registry.Unverifiable:
-		e.Detail = fmt.Sprintf("expected a proof, and the node only says: %s: %s", kind, e.Detail)
+		e.Detail = fmt.Sprintf("expected a proof, but the node sent only an error: %s: %s", kind, e.Detail)
 	}
 	return e
 }

@@ -227,13 +227,13 @@ func TestHostileNodes(t *testing.T) {
 		"404 without a proof": {
 			attack: func(f *fixture) { f.node.Fail(registry.NotFound) },
 			kind:   Unverifiable,
-			text:   "only says",
+			text:   "sent only an error",
 		},
-		"410 without a proof": {attack: func(f *fixture) { f.node.Fail(registry.Gone) }, kind: Unverifiable, text: "only says"},
+		"410 without a proof": {attack: func(f *fixture) { f.node.Fail(registry.Gone) }, kind: Unverifiable, text: "sent only an error"},
 		"421 without a proof": {
 			attack: func(f *fixture) { f.node.Fail(registry.Misdirected) },
 			kind:   Unverifiable,
-			text:   "only says",
+			text:   "sent only an error",
 		},
 		"too many requests": {attack: func(f *fixture) { f.node.Fail(registry.Quota) }, kind: Unreachable, text: ""},
 		"another key": {

@@ -35,7 +35,7 @@ func (c *Connector) Checks() readiness.List {
 		readiness.Warn.Texts("storage", last.storeWarnings...),
 		readiness.Warn.If("sign-in", last.record != "", "nobody can sign in: "+last.record),
 		readiness.Warn.If("vaults", vaults > 0,
-			fmt.Sprintf("the news of %d of the customers' vaults cannot be read: %s", vaults, c.News.VaultCauses())),
+			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.News.VaultCauses())),
 		readiness.Warn.Texts("webhooks", webhooks...),
 	}
 }
@@ -86,7 +86,7 @@ func (h *health) record(ctx context.Context) string {
 	case self.OrgStatus != registry.OrgActive:
 		return fmt.Sprintf("the company is %s: ask the registry's operator", self.OrgStatus)
 	case self.Epoch != h.config.Epoch:
-		return fmt.Sprintf("the company has epoch %d, and the setting epoch is %d: after a sale, the new owner raises it",
+		return fmt.Sprintf("the company has epoch %d, but the setting epoch is %d: after a sale, the new owner must raise the setting",
 			self.Epoch, h.config.Epoch)
 	}
 	return ""

@@ -62,7 +62,7 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 	if err != nil {
 		p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
 	} else if !found {
-		p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
+		p.Warning = "the upstream has no folder with this name, so the customer will find it empty: check its spelling"
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
@@ -82,8 +82,8 @@ func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 // has lost, and releases a folder that an erase has kept because its owner was in doubt.
 func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
-		return grant.Errorf(vault.Invalid, "only an upstream can keep files without their place, and this gate stores them itself: "+
-			"remove the place with its files, which its holder can undelete for four days")
+		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
+			"remove the folder with its files, which its holder can undelete for four days")
 	}
 	return g.places.UnassignAt(ctx, path)
 }

@@ -60,7 +60,8 @@ func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
 			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {
-				all = append(all, "the search for an erased customer's remains has not finished within a week: look for failures in the log")
+				all = append(all, "the search for an erased customer's remains has not finished within a week: "+
+					"look for failures in the server log")
 				break
 			}
 		}
@@ -68,8 +69,8 @@ func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration
 		var row rows.Scrub
 		t.Get(rows.KeyScrub, &row)
 		if row.After != "" && row.Began != 0 && now.Sub(time.Unix(row.Began, 0)) > scrubEvery {
-			all = append(all, fmt.Sprintf("the check of all files takes longer than scrub-files-every, %s: "+
-				"look for failures in the log, or raise that setting", scrubEvery))
+			all = append(all, fmt.Sprintf("the integrity check takes longer than scrub-files-every, %s: "+
+				"look for failures in the server log, or raise that setting", scrubEvery))
 		}
 		return nil
 	})

@@ -78,8 +78,8 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 		h.checkedAt = now
 		h.warnings = slices.Concat(
 			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication"),
-			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve, so files cannot be read or stored"),
-			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve, so files cannot be read or stored"))
+			checkStore(ctx, c.Blobs, c.Log, "the bucket is unavailable, so files cannot be read or stored"),
+			checkStore(ctx, h.upstream, c.Log, "the upstream is unavailable, so files cannot be read or stored"))
 	}
 	return h.warnings
 }

@@ -119,7 +119,7 @@ type Settings struct {
 	KeepGrants time.Duration `min:"24h" never:"0s" help:"delete a grant and its receipts this long after it expires, such as 8760h for a year (default never: keep them permanently)"`
 
 	// ScrubEvery is how often the gate reads and checks all files. It sets its pace by their number and size.
-	ScrubEvery time.Duration `flag:"scrub-files-every" default:"7d" min:"24h" help:"how often to read and verify all files: at least 24h"`
+	ScrubEvery time.Duration `flag:"scrub-files-every" default:"7d" min:"24h" help:"how often the integrity check reads all files: at least 24h"`
 
 	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
 	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
@@ -135,7 +135,7 @@ type Settings struct {
 type Limits struct {
 	// Per passport. Live data and the trash together may be twice as much. With an upstream, the gate does not enforce Files
 	// and Bytes.
-	Places int64 `flag:"max-places" default:"64" min:"1" help:"maximum places per passport"`
+	Places int64 `flag:"max-places" default:"64" min:"1" help:"maximum folders (places) per passport"`
 	Files  int64 `flag:"max-files" default:"100000" min:"1" help:"maximum files per passport"`
 	Bytes  int64 `flag:"max-bytes" default:"10GiB" min:"1B" setting:"size" help:"storage quota per passport, in bytes or as 512MiB"`
 

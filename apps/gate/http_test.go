@@ -191,7 +191,7 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 
 		warns("it keeps versions")
 		blobs.down.Store(true)
-		warns("the bucket does not serve, so files cannot be read or stored: the store is unavailable: secret.internal")
+		warns("the bucket is unavailable, so files cannot be read or stored: the store is unavailable: secret.internal")
 
 		// Unlike the operator, a client does not learn the bucket's host name.
 		answer, body := s.send(s.holder(), "GET", s.path+"/a.txt", "")

@@ -208,6 +208,6 @@ func TestMarkPruningSlowsDownWhenDenied(t *testing.T) {
 		bucket.denied.Store(true)
 		time.Sleep(2 * time.Minute)
 		s.equal("denied attempts", bucket.attempts.Load(), int64(3))
-		s.wantWarning(s.vault.Gate, "mark", false)
+		s.wantWarning(s.vault.Gate, "heartbeat", false)
 	})
 }

@@ -217,5 +217,5 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 		return &grant.Error{Reason: vault.UpstreamFailed, Detail: "the store behind this gate failed; try again later",
 			Cause: why.Err()}
 	}
-	return grant.Errorf(vault.Internal, "the vault failed; its provider's log says why")
+	return grant.Errorf(vault.Internal, "the vault failed; its provider's server log says why")
 }

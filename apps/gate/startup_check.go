@@ -185,7 +185,7 @@ func checkStoreRow(storeRow rows.Gate, c Config) error {
 		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
 			storeRow.Provider, c.Provider)
 	case storeRow.Rehearsal:
-		return errors.New("the gate's store is from a rehearsal, and no gate starts on it: restore without --rehearse")
+		return errors.New("the gate's store is from a test restore, and no gate starts on it: restore without --rehearse")
 	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
 	}

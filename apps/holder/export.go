@@ -119,7 +119,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	}
 
 	if e.gaps != nil {
-		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
+		return made, fmt.Errorf("the copy is incomplete: %w", e.gaps)
 	}
 	if e.path != path {
 		return made, registry.Errorf(registry.Conflict, "the older copy %s was not replaced, "+

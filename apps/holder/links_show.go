@@ -142,9 +142,9 @@ func presentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
 		switch {
 		case l.Iss != shown.Iss || l.Kind != shown.Kind:
 		case l.refusal != nil:
-			why = fmt.Sprintf("does not count now (%v)", l.refusal)
+			why = fmt.Sprintf("is no longer valid (%v)", l.refusal)
 		case !same:
-			why = "says something else now"
+			why = "now has other details"
 		default:
 			return l, ""
 		}

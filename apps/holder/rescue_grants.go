@@ -79,7 +79,7 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 			return nil, registry.Errorf(registry.Conflict, "grant %s to %s cannot be transferred: %s", g.Name, g.Company, why)
 		case why == "" && o.Ask && len(o.Grants) == 0:
 			yes, err = rs.device.Confirm(g.Lines(),
-				"You may have revoked this grant after the copy. Does it go on at the new vault?")
+				"You may have revoked this grant after the copy. Should it continue at the new vault?")
 		}
 		if err != nil {
 			return nil, err

@@ -232,7 +232,7 @@ func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) erro
 	if err != nil || len(listed.Places) > 0 {
 		return err
 	}
-	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but may get them back with their grants", g.Vault)
+	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but they may be restored there with their grants", g.Vault)
 }
 
 // OfStrand revokes the grants on the first current strand that matches pick, if any. Call it before removing the

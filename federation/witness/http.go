@@ -64,7 +64,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 			httpservice.Refuse(out, status, err.Error(), cause.Of(err))
 		default:
 			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
-			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",
+			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server log",
 				http.StatusInternalServerError)
 		}
 	}

@@ -28,7 +28,7 @@ type bucket struct {
 func openBucket(env Env, location string) (*bucket, error) {
 	name, prefix, err := s3.ParseLocation(location)
 	if err != nil {
-		return nil, Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return nil, Usagef("the backup location is neither a directory nor a bucket: %w", err)
 	}
 
 	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), env: env}

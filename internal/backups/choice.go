@@ -42,7 +42,8 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
 	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
-		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
+		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
+			"name an earlier one with --timeline: %s",
 			JoinTimelines(plan.Earlier))
 	}
 	ch.sayWarnings(plan)

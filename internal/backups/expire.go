@@ -84,7 +84,7 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 
 	old := j.source.ExpiredPieces(ParsePieces(files), parseBackups(files), newest)
 	if removed := j.remove(ctx, FilesOf(old)); len(removed) > 0 {
-		j.Say("removed the pieces of journals from before the oldest backup: %d", len(removed))
+		j.Say("removed the journals' change files from before the oldest backup: %d", len(removed))
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 }
 
 // SideBySide is a reason for Ambiguous.
-const SideBySide = "two timelines ran side by side, as when a drill writes to production's backups"
+const SideBySide = "two timelines ran side by side, as when a server from a test restore writes to production's backups"
 
 // Ambiguous returns an error that asks the operator to choose a timeline.
 func Ambiguous(reason string, timelines []Timeline) error {

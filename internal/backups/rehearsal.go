@@ -111,7 +111,7 @@ func (r *Rehearsal) runIn(ctx context.Context, dir string, restore restoreFunc) 
 // checkSpace fails if the disk is nearly full. The real server may share it, and would stop taking writes.
 func (r *Rehearsal) checkSpace(dir string) error {
 	if free, err := r.free(dir); err == nil && free < DefaultMinFree {
-		return fmt.Errorf("the disk of %s is too full for the rehearsal, which leaves %s free for running servers: use another disk",
+		return fmt.Errorf("the disk of %s is too full for the test restore, which leaves %s free for running servers: use another disk",
 			dir, bytesize.Format(DefaultMinFree))
 	}
 	return nil

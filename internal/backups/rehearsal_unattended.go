@@ -38,7 +38,7 @@ type RecoveryPoint struct {
 func (r *Rehearsal) runUnattended(ctx context.Context, data string, restore restoreFunc) error {
 	if own, _ := contentOf(data); len(own) > 0 {
 		return Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
-			"rehearse on a machine that runs no node, gate or connector", data)
+			"run test restores on a machine that runs no node, gate or connector", data)
 	}
 
 	scratch, err := r.scratchPath(data)
@@ -84,7 +84,7 @@ func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
 		case lastbackup.InFuture(p.Time, r.Began):
 			return fmt.Errorf("the recovery point of %s, %s, is in the future: check the clocks here and on the server", p.Of, when)
 		case age > limit:
-			advice := cmp.Or(p.Advice, "check that its backup timers run, and that they write to this place")
+			advice := cmp.Or(p.Advice, "check that its backup timers run, and that they write to this location")
 			return fmt.Errorf("the recovery point of %s, %s, is %s old, and --max-age is %s: %s",
 				p.Of, when, age.Round(time.Second), limit, advice)
 		}
@@ -92,15 +92,15 @@ func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
 	return nil
 }
 
-const metricsText = `# HELP dcann_rehearsal_success 1 if the last unattended rehearsal of a restore has passed, and otherwise 0.
+const metricsText = `# HELP dcann_rehearsal_success 1 if the last unattended test restore has passed, and otherwise 0.
 # TYPE dcann_rehearsal_success gauge
 dcann_rehearsal_success{server=%[1]q} %[2]d
-# HELP dcann_rehearsal_timestamp_seconds When that rehearsal ended.
+# HELP dcann_rehearsal_timestamp_seconds When that test restore ended.
 # TYPE dcann_rehearsal_timestamp_seconds gauge
 dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
 `
 
-const registryMetricsText = `# HELP dcann_rehearsal_key_checked 1 if that rehearsal has found a trusted key on the registry's last checkpoint, and otherwise 0.
+const registryMetricsText = `# HELP dcann_rehearsal_key_checked 1 if that test restore has found a trusted key on the registry's last checkpoint, and otherwise 0.
 # TYPE dcann_rehearsal_key_checked gauge
 dcann_rehearsal_key_checked{server=%[1]q} %[2]d
 # HELP dcann_rehearsal_recovery_point_timestamp_seconds The time of that checkpoint.

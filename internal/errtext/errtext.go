@@ -15,7 +15,7 @@ import (
 func Cause(err error) string { return cause.Of(err).Error() }
 
 // CauseOrLog is Cause for an error that was logged. For an unknown cause it refers to the log.
-func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the log says why") }
+func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
 // CauseSuffix returns a colon and the cause, or "" if Cause knows none.
 func CauseSuffix(err error) string {

@@ -80,7 +80,7 @@ func (c *Certificate) ReloadWarning() string {
 	if c == nil || !c.refused.Load() {
 		return ""
 	}
-	return "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the log says why"
+	return "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the server log says why"
 }
 
 // ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "". c may be nil.

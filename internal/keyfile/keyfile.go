@@ -34,7 +34,7 @@ type Key struct {
 }
 
 // ErrSealed is the error of Parse for a key that needs a passphrase: see Unseal.
-var ErrSealed = errors.New("the key is sealed with a passphrase")
+var ErrSealed = errors.New("the key is encrypted with a passphrase")
 
 const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
@@ -109,7 +109,7 @@ func parsePEM(text []byte) (Key, error) {
 	case len(keys) > 1:
 		return Key{}, errSeveral
 	case keys[0].Type == "ENCRYPTED PRIVATE KEY", keys[0].Headers["DEK-Info"] != "":
-		return Key{}, errors.New("the key is encrypted by OpenSSL: decrypt it with openssl pkey, and seal it with dcann key seal")
+		return Key{}, errors.New("the key is encrypted by OpenSSL: decrypt it with openssl pkey, and encrypt it again with dcann key seal")
 	case keys[0].Type == openSSHType:
 		key, err := ssh.ParseRawPrivateKey(pem.EncodeToMemory(keys[0]))
 		if sealed, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {

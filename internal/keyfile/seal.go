@@ -64,7 +64,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 		file, err = io.ReadAll(plain)
 	}
 	if err != nil {
-		return nil, cause.FileDamaged.Attach(fmt.Errorf("the sealed file is damaged, or from a newer release: %w", err))
+		return nil, cause.FileDamaged.Attach(fmt.Errorf("the encrypted file is damaged, or from a newer release: %w", err))
 	}
 	return file, nil
 }

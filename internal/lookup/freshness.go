@@ -35,7 +35,7 @@ func extractFreshness(q url.Values) (Freshness, error) {
 		var err error
 		if f.MinIndex, err = wire.ParseCursor(text); err != nil || text == wire.CursorStart {
 			return f, Invalid("min_index %.60q: expected an index from the Dcann-Index header, "+
-				"<epoch>.<number> or a number alone", text)
+				"<timeline>.<number> or a number alone", text)
 		}
 	}
 

@@ -83,7 +83,7 @@ func (s *Resources) serveMetrics() echo.HandlerFunc {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
-					"the operator's listener serves them without a limit", ScrapesPerSecond)}
+					"the admin socket serves them without a limit", ScrapesPerSecond)}
 		}
 		if err := CheckPreconditions(c.Request()); err != nil {
 			return err

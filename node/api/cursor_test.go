@@ -47,12 +47,12 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		"a number alone, beyond the end": {
 			history: restoredTwice,
 			after:   "7", suggested: "start",
-			detail: "the journal has only 7 entries, numbered from 0. Check the cursor",
+			detail: "the log has only 7 entries, numbered from 0. Check the cursor",
 		},
 		"beyond the end": {
 			history: restoredTwice,
 			after:   "300.7", suggested: "start",
-			detail: "the journal has only 7 entries, numbered from 0. Check the cursor",
+			detail: "the log has only 7 entries, numbered from 0. Check the cursor",
 		},
 		"before the histories diverge": {history: restoredTwice, after: "100.2", accepted: "100.2"},
 		"after the histories diverge": {

@@ -179,7 +179,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	kind := e.Type.String()
 	if kind == "" {
-		return dst, registry.Errorf(registry.Internal, "journal entry %d has the unknown type %d", e.Position, e.Type)
+		return dst, registry.Errorf(registry.Internal, "log entry %d has the unknown type %d", e.Position, e.Type)
 	}
 
 	cursor := wire.CursorAt(e.Epoch, e.Position)

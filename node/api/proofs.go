@@ -128,8 +128,8 @@ func (s proofHandlers) tile(c *echo.Context) error {
 		}
 
 		if present := s.state.Timelines().Present().Epoch; epoch != 0 && epoch != present {
-			return registry.Errorf(registry.NotFound, "the log of epoch %d is not available: "+
-				"this registry serves only the log of epoch %d", epoch, present)
+			return registry.Errorf(registry.NotFound, "the log of timeline %d is not available: "+
+				"this registry serves only the log of timeline %d", epoch, present)
 		}
 		return cmp.Or(checkPrefix(prefix, s.state.Log().Published()), err)
 	})
@@ -316,7 +316,7 @@ func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 		return state.ErrUnpublished
 	}
 	return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
-		"if this persists, the leader's log output says why")
+		"if this persists, the leader's server log says why")
 }
 
 // awaitPublished waits until the published log has at least this size. It returns false after Config.SealWait.

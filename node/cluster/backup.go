@@ -79,10 +79,10 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 
 func (c *Cluster) incompleteBackupError(cause error) error {
 	if c.self.IsRemoved() {
-		return peerrpc.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.self.RemovedError())
+		return peerrpc.Unavailable("%v; back up a member instead, or take a stale backup of this node", c.self.RemovedError())
 	}
-	return peerrpc.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: "+
-		"ask another, or for a stale one (--stale): %v", cause)
+	return peerrpc.Unavailable("this node cannot confirm that it has every acknowledged write, so its backup may lack some: "+
+		"back up another node, or accept a stale backup (--stale): %v", cause)
 }
 
 // stateAsOf returns the time up to which the state holds all acknowledged writes, or zero if that is unknown.

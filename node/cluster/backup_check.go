@@ -48,7 +48,7 @@ var (
 
 const (
 	behindBackups  = "this node's backups have later writes than its data"
-	overruleAdvice = "If the files are a drill's or forged, run dcann cluster overrule " + wire.OverruleBackups
+	overruleAdvice = "If the files are forged or from a test restore, run dcann cluster overrule " + wire.OverruleBackups
 )
 
 // laterBackups are the last Raft indexes of the files that went past this node's data at a start. They are stored, because a

@@ -22,7 +22,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		f := startCluster(t, 5, func(name string, c *Config) {
 			if name == "n2" {
 				c.onEvent = func(what string) {
-					if strings.Contains(what, "runs with its data of before") {
+					if strings.Contains(what, "still runs with its old data") {
 						refused.Store(true)
 					}
 				}

@@ -68,7 +68,7 @@ func (f *freshness) checkBounded() error {
 	case !known && f.behind.Load():
 		detail = fmt.Sprintf("this node is still catching up: bounded reads need data at most %s old", MaxContactAge)
 	case known:
-		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old",
+		detail = fmt.Sprintf("this node's data may be %s old: bounded reads need data at most %s old",
 			age.Round(100*time.Millisecond), MaxContactAge)
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.RetryAfter}

@@ -60,7 +60,7 @@ func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 		f.createPassports("n1", 1)
 		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
 		for range 3 {
-			if err := n1.TransferLeadership(timeoutContext(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 leads on") {
+			if err := n1.TransferLeadership(timeoutContext(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 remains the leader") {
 				t.Errorf("transfer to the lagging n3: got %v, want a refusal that says n1 leads on", err)
 			}
 			_, op := newPassport()

@@ -94,7 +94,7 @@ func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
 		if err := n1.Err(); err != nil {
 			t.Errorf("n1 exited with %v, want it to keep running", err)
 		}
-		if got := messages.count("n1 falls silent", "n1:7500"); got != 1 {
+		if got := messages.count("n1 stops sending Raft messages", "n1:7500"); got != 1 {
 			t.Errorf("n1 reported %d times that it falls silent, want 1", got)
 		}
 		if got := n1.Status().FitnessHandovers; got != 1 {

@@ -199,7 +199,7 @@ func (s *Signer) checkGuard(c proof.Checkpoint, log Log) error {
 	case c.Epoch > last.Epoch:
 		return nil
 	case c.Epoch < last.Epoch:
-		return fmt.Errorf("this node has already signed a checkpoint for a newer log, of restore epoch %d", last.Epoch)
+		return fmt.Errorf("this node has already signed a checkpoint for a newer log, of timeline %d", last.Epoch)
 	case c.Size < last.Size:
 		return fmt.Errorf("this node has signed a checkpoint of %d entries, and the log is shorter now", last.Size)
 	}

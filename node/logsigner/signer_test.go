@@ -64,7 +64,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 		"shorter":            {epoch: 7, size: 4, root: 4, log: honest, refusal: "shorter now. Empty this node"},
 		"another root":       {epoch: 7, size: 5, root: 15, log: forked, refusal: "entries differ"},
 		"a longer fork":      {epoch: 7, size: 6, root: 16, log: forked, refusal: "entries differ"},
-		"an earlier log":     {epoch: 6, size: 6, root: 6, log: honest, refusal: "newer log, of restore epoch 7"},
+		"an earlier log":     {epoch: 6, size: 6, root: 6, log: honest, refusal: "newer log, of timeline 7"},
 		"not what is stored": {epoch: 7, size: 6, root: 16, log: honest, refusal: "another root"},
 		"a damaged guard": {
 			epoch: 7,

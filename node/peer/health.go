@@ -44,7 +44,7 @@ func (m *Mesh) Warnings() (all []string) {
 		all = append(all, errLoopback.Error())
 	}
 	if m.reloadFails.Load() {
-		all = append(all, "the files of node-cert, node-key and node-ca cannot be loaded, so the old ones stay: the log says why")
+		all = append(all, "the files of node-cert, node-key and node-ca cannot be loaded, so the old ones stay: the server log says why")
 	}
 	return all
 }

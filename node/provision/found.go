@@ -135,7 +135,8 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 	case err != nil:
 		return nil, errtag.Usagef("--checkpoint-key: %w", err)
 	case key.Sealed:
-		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
+		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, "+
+			"and encrypt the voters' copies afterwards", file)
 	case key.Private == nil:
 		return nil, errtag.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
 	case key.Public.Algorithm() != jws.Ed25519:

@@ -25,7 +25,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	}
 	if first > durable+1 {
 		return fmt.Errorf("the Raft log begins at %d but the state database has applied entries only up to %d, "+
-			"so the entries between are lost on this node (expected the log to begin at %d or before): %s",
+			"so the entries between are lost on this node (expected the Raft log to begin at %d or before): %s",
 			first, durable, durable+1, boltlog.ResetAdvice)
 	}
 
@@ -35,7 +35,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	}
 	if current < term {
 		return fmt.Errorf("the Raft log's file was lost or is an older copy (the state database has reached term %d, "+
-			"but the log only term %d): %s", term, current, boltlog.ResetAdvice)
+			"but the Raft log only term %d): %s", term, current, boltlog.ResetAdvice)
 	}
 
 	var entry raft.Log

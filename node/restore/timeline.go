@@ -48,7 +48,7 @@ func Doubt(timelines state.Timelines, stored []backups.Timeline) string {
 		case t.ID == "" || t.ID == own:
 		case i < 0:
 			return fmt.Sprintf("the timeline %s does not continue the timeline %s, "+
-				"as after a drill, a later restore or a second bootstrap",
+				"as after a test restore, a later restore or a second bootstrap",
 				own, t.ID)
 		case t.Last.After(time.UnixMilli(int64(timelines[i+1].Epoch))):
 			return fmt.Sprintf("%s: %s went on after %s had branched off", backups.SideBySide, t.ID, lineage[i+1])

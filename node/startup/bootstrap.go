@@ -123,7 +123,7 @@ func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) error {
 	case !b.mayFound():
 		return errors.New(waitingForOperator)
 	case quietFor < b.cfg.FoundingWait:
-		return errors.New("a few seconds, in case this registry exists already: if no node of it calls, this one founds it")
+		return errors.New("a few seconds, in case this registry exists already: if none of its nodes calls, this node bootstraps it")
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 		return err
 	})
 	if err == nil && !found {
-		err = fmt.Errorf("the database is inconsistent: journal entry %d is missing", position)
+		err = fmt.Errorf("the database is inconsistent: log entry %d is missing", position)
 	}
 	return row, err
 }
@@ -150,7 +150,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	row, err := p.journal(position)
 	if err == nil && row.entry.Salt == nil {
-		err = fmt.Errorf("journal entry %d has no stored salt, which its proof needs", position)
+		err = fmt.Errorf("log entry %d has no stored salt, which its proof needs", position)
 	}
 	if err != nil {
 		return proof.Entry{}, err

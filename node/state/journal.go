@@ -117,7 +117,7 @@ func (j *journalRow) encode() []byte {
 func decodeJournal(position uint64, b []byte) (journalRow, error) {
 	j := journalRow{entry: JournalEntry{Position: position}}
 	if len(b) < journalFixed || b[0] != rowVersion || b[1]&^(flagSalt|flagOrganisation|flagStatement) != 0 {
-		return j, fmt.Errorf("journal row %d is damaged: its %d bytes do not match the format of version %d",
+		return j, fmt.Errorf("log row %d is damaged: its %d bytes do not match the format of version %d",
 			position, len(b), rowVersion)
 	}
 
@@ -136,7 +136,7 @@ func decodeJournal(position uint64, b []byte) (journalRow, error) {
 		want += 32
 	}
 	if len(rest) != want || flags&(flagOrganisation|flagStatement) == flagStatement {
-		return j, fmt.Errorf("journal row %d is damaged: its length of %d bytes does not fit its flags %d",
+		return j, fmt.Errorf("log row %d is damaged: its length of %d bytes does not fit its flags %d",
 			position, len(b), flags)
 	}
 

@@ -36,7 +36,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	defer snap.close()
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(cur.counters.NextPosition)})
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 
 	r := committed{snap.Snapshot}
@@ -57,7 +57,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 		entries = append(entries, row.entry)
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
-		return nil, fmt.Errorf("cannot read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 	return entries, nil
 }
@@ -66,7 +66,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 func checkJournalEnd(r pebble.Reader, next uint64) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: prefixEnd([]byte{spaceJournal})})
 	if err != nil {
-		return fmt.Errorf("cannot read the end of the journal: %w", err)
+		return fmt.Errorf("cannot read the log's last entry: %w", err)
 	}
 
 	var end uint64
@@ -74,11 +74,11 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
 	}
 	if err := pebbledisk.PlainError(it.Close()); err != nil {
-		return fmt.Errorf("cannot read the end of the journal: %w", err)
+		return fmt.Errorf("cannot read the log's last entry: %w", err)
 	}
 
 	if end != next {
-		return fmt.Errorf("the database is inconsistent: the journal has %d entries, but the state counts %d", end, next)
+		return fmt.Errorf("the database is inconsistent: the log has %d entries, but the state counts %d", end, next)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (j *journalRow) loadObject(r reader) error {
 		var row statementRow
 		space, found := spaceOfEntry(j.entry.Type)
 		if !found {
-			return fmt.Errorf("the database is inconsistent: a signed statement's journal entry has type %d, "+
+			return fmt.Errorf("the database is inconsistent: a signed statement's log entry has type %d, "+
 				"which is not a type of statement", j.entry.Type)
 		}
 		found, err := r.view(o.ref.keyIn(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
@@ -131,7 +131,7 @@ func (j *journalRow) loadObject(r reader) error {
 
 	rec, err := loadRecord(r, j.entry.ID)
 	if err == nil && rec == nil {
-		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", j.entry.ID)
+		err = fmt.Errorf("the database is inconsistent: the log refers to the record %s, but its row is missing", j.entry.ID)
 	}
 	if err != nil {
 		return err

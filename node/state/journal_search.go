@@ -42,7 +42,7 @@ func (s *Store) writtenAt(position uint64) (at registry.Millis, err error) {
 		err = fmt.Errorf("the database is inconsistent: a row is missing")
 	}
 	if err != nil {
-		return 0, fmt.Errorf("journal entry %d: %w", position, err)
+		return 0, fmt.Errorf("log entry %d: %w", position, err)
 	}
 	return at, nil
 }

@@ -66,7 +66,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	}
 	if a.w.trees != nil { // set by an earlier seal in this Raft entry
 		return Result{}, registry.Errorf(registry.Conflict, "internal error: one Raft entry contains more than one command to "+
-			"seal the journal for a checkpoint")
+			"seal the log for a checkpoint")
 	}
 
 	leaves, err := a.unsealed()
@@ -78,7 +78,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	a.w.trees = a.db.NewBatch()
 	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {
-		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
+		return Result{}, fmt.Errorf("cannot seal the log for a checkpoint: %w", err)
 	}
 
 	a.pending.trees = &next
@@ -136,7 +136,7 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	}
 	// If ApplyBatch has changed the trees meanwhile, an error is a false alarm, and the caller just tries again.
 	if err := errors.Join(err, batch.Close()); err != nil && !s.treesChanged(cur) {
-		return false, fmt.Errorf("cannot add the journal's new entries to the Merkle log: %w", err)
+		return false, fmt.Errorf("cannot add the log's new entries to its Merkle tree: %w", err)
 	}
 	return true, nil
 }
@@ -220,7 +220,7 @@ func (s *Store) loadLog(cur *visibleState) error {
 
 	size := uint64(t.Log.Size())
 	if size > cur.counters.NextPosition {
-		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
+		return fmt.Errorf("the database is inconsistent: the log's Merkle tree has %d leaves, but the log has only %d entries",
 			size, cur.counters.NextPosition)
 	}
 	if size > 0 {
@@ -247,7 +247,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	}
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(end)})
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 
 	leaves := make([]merkle.Leaf, 0, end-from)
@@ -257,11 +257,11 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		leaves = append(leaves, leaf)
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
-		return nil, fmt.Errorf("cannot read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 
 	if uint64(len(leaves)) != end-from {
-		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d, "+
+		return nil, fmt.Errorf("the log is inconsistent: it has %d entries from position %d to %d, "+
 			"instead of one for each position", len(leaves), from, end)
 	}
 	return leaves, nil

@@ -135,7 +135,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	stamp := s.stamp(ref) // lets the caller cache the view; must be taken before the read
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
-		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", ref.id())
+		err = fmt.Errorf("the database is inconsistent: the log refers to the record %s, but its row is missing", ref.id())
 	}
 	if err != nil {
 		return nil, err

@@ -336,7 +336,7 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 	if cur := l.s.visible.Load(); !cur.sealed() || !t.In(cur.trees.Log.Size()) {
 		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
-			"that part of the log has not been sealed for a checkpoint",
+			"that part of the log is not covered by a checkpoint",
 			t.Path())
 	}
 

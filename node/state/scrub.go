@@ -192,7 +192,7 @@ func (s *Store) savePass(pass scrubPass) error {
 		return err
 	}
 	if err := s.db.Set(keyScrub, value, pebble.NoSync); err != nil {
-		return fmt.Errorf("cannot save the progress of the scrub: %w", err)
+		return fmt.Errorf("cannot save the progress of the erasure scrub: %w", err)
 	}
 	s.scrub.pass.Store(&pass)
 	return nil

@@ -89,7 +89,7 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 	applied := a.w.applied.Index
 	if position > next || index >= applied {
 		return Result{}, registry.Errorf(registry.Invalid,
-			"the restore point (journal position %d, Raft index %d) is ahead of this node's data: "+
+			"the restore point (log position %d, Raft index %d) is ahead of this node's data: "+
 				"expected at most position %d and an index before %d",
 			position, index, next, applied)
 	}

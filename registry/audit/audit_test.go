@@ -120,7 +120,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			"not filed under the policy",
 		},
 		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
-		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
+		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of timeline 1"},
 		"a revocation taken back": {func(r R) {
 			r.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			r.SetStatus(merkle.TypeActive, registry.OrgActive)

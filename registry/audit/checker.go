@@ -143,8 +143,8 @@ func (c *Checker) End() error {
 			"the entry that must close each checkpoint",
 			c.origin, c.at.Size)
 	case c.epoch != 0 && epoch != c.epoch:
-		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of epoch %d, "+
-			"which is not this log's epoch (the restore number in the log's name)", c.origin, c.at.Size, epoch)
+		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of timeline %d, "+
+			"which is not this log's timeline (the number in the log's name)", c.origin, c.at.Size, epoch)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (c *Checker) addSeal(l merkle.Leaf) error {
 	_, before, hasSeal := c.at.Seal.Seal()
 	changed := hasSeal && epoch != before
 	if changed && (epoch < before || epoch > c.epoch) {
-		return fmt.Errorf("a seal (map-root entry) of restore epoch %d follows one of epoch %d: "+
+		return fmt.Errorf("a seal (map-root entry) of timeline %d follows one of timeline %d: "+
 			"the log was restarted under its old origin (log name), "+
 			"but a restarted log needs a new one", epoch, before)
 	}

@@ -77,7 +77,7 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 		return errTwoLogs
 	case a.Epoch != b.Epoch:
 		return Evidence{Claim: Restart, Seals: seals}.proves(a,
-			"was restarted under its old origin: it has signed the epochs %d and %d", a.Epoch, b.Epoch)
+			"was restarted under its old origin: it has signed the timelines %d and %d", a.Epoch, b.Epoch)
 	case b.Size < a.Size && b.Time.After(a.Time):
 		return Evidence{Claim: Shrink, Seals: seals}.proves(a, "has shrunk: it has signed size %d, and %s later size %d",
 			a.Size, b.Time.Sub(a.Time), b.Size)

@@ -33,10 +33,10 @@ func (p *Party) active(role registry.Role) bool {
 
 func (p *Party) notARecipient(id registry.ID) error {
 	if p.Record != nil && p.OrgStatus != "" && p.OrgStatus != registry.OrgActive {
-		return Errorf(GranteeInactive, "the organisation %s is %s: only its registry's operator can make it an active recipient",
+		return Errorf(GranteeInactive, "the organisation %s is %s: only its registry's operator can make it an active company",
 			id, p.OrgStatus)
 	}
-	return Errorf(GranteeInactive, "%s is not an active, accredited recipient", id)
+	return Errorf(GranteeInactive, "%s is not an active, accredited company", id)
 }
 
 // ActiveProvider reports whether the party is proved to be an active, accredited provider.

@@ -126,7 +126,7 @@ func (p *trustParser) successor(words []string) error {
 			return nil
 		}
 	}
-	return bad("malformed line, expected: %s <host>/<country>/<epoch> <Multikey>", successorWord)
+	return bad("malformed line, expected: %s <host>/<country>/<timeline> <Multikey>", successorWord)
 }
 
 // Succeeds reports whether the operator with this accreditation key was given the log of a country, at this

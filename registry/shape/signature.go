@@ -126,7 +126,7 @@ func (s *Signature) Verify(signer grant.Party) error {
 	case !s.signedBy(signer.Keyring):
 		return grant.Errorf(FalseSignature, "the records are not signed with a valid key of %s", s.Iss)
 	case signer.Record == nil || signer.OrgStatus != registry.OrgActive || !signer.Record.HasRole(registry.RoleRecipient):
-		return grant.Errorf(SignerInactive, "%s has signed the records, but is not an active, accredited recipient now", s.Iss)
+		return grant.Errorf(SignerInactive, "%s has signed the records, but is not an active, accredited company now", s.Iss)
 	case signer.Epoch != s.Epoch:
 		return grant.Errorf(grant.EpochChanged, "%s has signed the records in ownership epoch %d, but is in epoch %d now, "+
 			"as after a sale of the company",

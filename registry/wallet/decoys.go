@@ -54,7 +54,7 @@ func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]regi
 	}
 	if len(placed) == registry.MaxStrands {
 		return nil, registry.Errorf(registry.Invalid, "cannot add the strand: the passport has %d digests (strand slots), "+
-			"the maximum, and the signing key cannot tell which are unused, since it recognises only its own padding (decoys). "+
+			"the maximum, and the signing key cannot tell which are unused, since it recognises only its own decoys. "+
 			"Sign with the key that last changed the strands, "+
 			"or remove a strand",
 			registry.MaxStrands)

@@ -125,8 +125,8 @@ func (m Monitor) Failed(cause error) error {
 			return nil
 		}
 
-		lines := []string{fmt.Sprintf("The check of %s fails since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
-			"As long as it does, you are not told of a theft. Look at your passport in your wallet."}
+		lines := []string{fmt.Sprintf("The check of %s has been failing since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
+			"Until it works again, you are not told of a theft. Look at your passport in your wallet."}
 		return m.tell(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
 			about: []string{string(kind)}, Lines: append(lines, errtag.Hints(cause)...)})
 	})

@@ -85,7 +85,7 @@ func parseNumber(s string) (uint64, bool) {
 }
 
 func badCursor(text string) error {
-	return fmt.Errorf("%.60q is not a valid journal position: expected <epoch>.<number> (as the registry returned it), "+
+	return fmt.Errorf("%.60q is not a valid log position: expected <timeline>.<number> (as the registry returned it), "+
 		"a single number, or the word %s",
 		text, CursorStart)
 }

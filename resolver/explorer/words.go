@@ -33,7 +33,7 @@ var Words = template.FuncMap{
 
 var roleNames = map[registry.Role]string{
 	registry.RoleProvider:  "vault provider",
-	registry.RoleRecipient: "data recipient",
+	registry.RoleRecipient: "company",
 }
 
 var keyUses = map[registry.Use]string{
@@ -94,7 +94,7 @@ func bounds(b *registry.Bounds) string {
 	var all []string
 	days := func(d registry.Days) string { return count(int64(d), "day", "days") }
 	if b.Life > 0 {
-		all = append(all, "permission lasts up to "+days(b.Life))
+		all = append(all, "grant lasts up to "+days(b.Life))
 	}
 	if !b.Frequency.IsZero() {
 		all = append(all, "used up to "+count(int64(b.Frequency.N), "time", "times")+" every "+days(b.Frequency.Per))

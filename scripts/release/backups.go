@@ -150,7 +150,7 @@ WantedBy=timers.target
 
 const rehearsalService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.
 [Unit]
-Description=DCANN, rehearsal of the @SUBJECT@'s restore
+Description=DCANN, test restore of the @SUBJECT@
 After=network-online.target
 Wants=network-online.target
 # Its key opens all backups, so it must not be on a server.
@@ -169,14 +169,14 @@ Environment=OPTIONS=
 LimitCORE=0
 UMask=0077
 
-# Its /var/tmp is private, so systemd removes the copy even if the rehearsal is killed.
+# Its /var/tmp is private, so systemd removes the copy even if the test restore is killed.
 ProtectSystem=strict
 StateDirectory=@NAME@
 `
 
 const weeklyTimer = `# To switch it on: systemctl enable --now @NAME@.timer. An upgrade replaces this file.
 [Unit]
-Description=DCANN, weekly rehearsal of the @SUBJECT@'s restore
+Description=DCANN, weekly test restore of the @SUBJECT@
 
 [Timer]
 OnCalendar=Tue 07:00

@@ -84,7 +84,7 @@ func (c *call) problem(err error) Problem {
 		c.Log.Error("a request to the API failed",
 			"route", c.r.Pattern, "application", c.application.ID, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Internal
-		p.Detail = "the connector has failed: its log says why"
+		p.Detail = "the connector has failed: its server log says why"
 	}
 
 	if p.Reason != vault.Internal {

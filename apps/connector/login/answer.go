@@ -29,7 +29,7 @@ var (
 	errCancelled = oidc.ErrAccessDenied().WithDescription("the person cancelled the sign-in")
 	errUsed      = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
 
-	errOtherPerson = oidc.ErrLoginRequired().WithDescription("another person has answered than id_token_hint names")
+	errOtherPerson = oidc.ErrLoginRequired().WithDescription("the person who answered is not the one that id_token_hint names")
 )
 
 // code is the sealed content of an authorization code.

@@ -57,7 +57,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	app, ok := p.config.Store.Application(asked.ClientID)
 	switch {
 	case !ok:
-		return misconfigured("client_id is not an application in the connector's settings: send a name that stands under applications")
+		return misconfigured("client_id is not an application in the connector's settings: send a name that is listed under applications")
 	case !slices.Contains(app.RedirectURIs, asked.RedirectURI):
 		return misconfigured("redirect_uri is not listed for this application in the connector's settings: " +
 			"add it to redirect-uris, exactly as the client sends it")

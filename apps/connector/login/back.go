@@ -52,7 +52,7 @@ func outage(err error) string {
 	if errors.Is(err, jws.ErrExternalSigner) {
 		return "the connector cannot sign now, so try again later"
 	}
-	return "the connector has failed: see its log"
+	return "the connector has failed: see its server log"
 }
 
 // describe sanitizes text for error_description. It keeps only the characters that RFC 6749 allows, without

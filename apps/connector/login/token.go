@@ -202,7 +202,7 @@ func issue(keys *keySet, c *code, access *accessClaims, claims map[string]any) (
 func (s server) UserInfo(ctx context.Context, r *op.Request[oidc.UserInfoRequest]) (*op.Response, error) {
 	claims, err := s.userinfo(ctx, r.Data.AccessToken)
 	if errors.Is(err, customers.ErrNotFound) {
-		return nil, op.NewStatusError(&oidc.Error{ErrorType: "invalid_token", Description: "the token is false, or has ended"},
+		return nil, op.NewStatusError(&oidc.Error{ErrorType: "invalid_token", Description: "the token is invalid, or has ended"},
 			http.StatusUnauthorized)
 	}
 	return op.NewResponse(claims), s.refusal(ctx, err)

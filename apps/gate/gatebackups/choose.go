@@ -117,7 +117,7 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 		choose += " (this gate has served " + served[len(served)-1] + ")"
 	}
 	return fmt.Errorf("nothing was restored, because the backup's name has no timeline, and these stored journals may be "+
-		"your gate's or a drill's: %s. %s. To leave out all stored journals, add --no-changes", backups.JoinTimelines(others), choose)
+		"from your gate or from a test restore: %s. %s. To leave out all stored journals, add --no-changes", backups.JoinTimelines(others), choose)
 }
 
 // addJournals adds the journals of a backup's timeline to js. If another timeline has entries after the backup, the operator
@@ -161,7 +161,7 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 	}
 
 	return fmt.Errorf("another timeline has a journal from after the backup: %s. "+
-		"If that was a drill, repeat the command with %s to leave out its revocations and erasures. "+
+		"If that was a test restore, repeat the command with %s to leave out its revocations and erasures. "+
 		"If that gate served your customers, repeat the command with %s", backups.JoinTimelines(others), without, with)
 }
 

@@ -245,7 +245,7 @@ func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
 	f.backUp(firstGate, "12")
 
 	f.expect("first 00:03 12")
-	f.expectWarning("trying other pieces")
+	f.expectWarning("trying other change files")
 
 	// If the detour is damaged, the restore must not go on without those entries.
 	content, err := os.ReadFile(middle)

@@ -170,10 +170,10 @@ func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	case len(plan.Earlier) == 0 || served(plan.Timeline):
 		return nil
 	case slices.ContainsFunc(plan.Earlier, served):
-		return backups.Ambiguous("the latest timeline is not the one that this gate has served, so it may be a drill's", all)
+		return backups.Ambiguous("the latest timeline is not the one that this gate has served, so it may be from a test restore", all)
 	case len(p.gate.Served) == 0 && !changesNothing:
 		return backups.Ambiguous("without the gate's journal, nothing shows whether the latest timeline served your customers, "+
-			"or is a drill's", all)
+			"or is from a test restore", all)
 	}
 	return nil
 }
@@ -288,7 +288,7 @@ func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 
 	if best.Condition == backups.Damaged {
 		p.choice.Say(`WARNING: some files were damaged when this backup was made. After the restore, "dcann gate file damaged" lists ` +
-			"them, and the rehearsal of an earlier backup may give you good copies")
+			"them, and a test restore of an earlier backup may give you good copies")
 	}
 	return best
 }

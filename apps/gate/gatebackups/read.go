@@ -69,7 +69,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 // sayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
 func (c JournalCopy) sayWarnings(env backups.Env) {
 	for _, p := range c.cutOff {
-		env.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
+		env.Say("WARNING: a change file of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
 			"look for another copy of the backups", c.ID, p.Time.Format(time.RFC3339))
 	}
 
@@ -102,7 +102,7 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		case ctx.Err() != nil || !backups.IsUnreadable(err):
 			return err
 		case len(js.detour(failed)) > 0:
-			in.Say("WARNING: trying other pieces in place of %v", err)
+			in.Say("WARNING: trying other change files instead of %v", err)
 			bypassed = append(bypassed, unreadablePiece{failed, err})
 			js.replace(withoutContent(failed))
 		case errors.Is(err, backups.ErrWrongKey) && b.tip.Time.Before(js.backupTime.Add(-retiredAfter)):
@@ -112,7 +112,7 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		case errors.Is(err, backups.ErrWrongKey) || errors.Is(err, backups.ErrNoKey):
 			return err
 		default:
-			return fmt.Errorf("%w. If this piece stays unreadable, copy all other files to a directory, and restore from there: "+
+			return fmt.Errorf("%w. If this change file stays unreadable, copy all other files to a directory, and restore from there: "+
 				"the revocations in it and after it are then lost", err)
 		}
 	}
@@ -217,7 +217,7 @@ func copyPiece(ctx context.Context, in *backups.Input, w io.Writer, f backups.Fi
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("the journal's piece %s: %w", f.Path(), err)
+		return fmt.Errorf("the journal's change file %s: %w", f.Path(), err)
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []
 	}
 
 	if last := stored[len(stored)-1]; !isIn(last.End, from.File) {
-		s.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
+		s.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is from a test restore, the journal was "+
 			"rolled back. If the database was too, revoked grants may work now: back up with --stale --to FILE, stop the gate, "+
 			"and restore it with --replay %s", from.File.Name(), text.ShellWord(last.Path()))
 	}
@@ -162,7 +162,7 @@ func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []
 
 func (s saver) warnOfGap(last, next piece, journal *os.File) {
 	if next.Previous.Offset < last.End.Offset && isIn(last.End, journal) {
-		s.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", s.Dir)
+		s.Say("WARNING: a change file of the journal in %s is missing or truncated. Its entries are copied again", s.Dir)
 	}
 }
 

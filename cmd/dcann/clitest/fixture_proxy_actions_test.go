@@ -423,7 +423,7 @@ var providerActions = actionTable{
 		c := f.anyCustomer()
 		name := f.uniqueName()
 		f.runAsProvider("place", "add", c.id, name, "accounts/"+name)
-		return f.providerAction("place", "remove", "--yes", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
+		return f.providerAction("place", "remove", "--yes", "accounts/"+name).orAlreadyDone("there is no folder").verifiedBy(func() bool {
 			return c.place(f.first, name).Path == ""
 		})
 	},

@@ -98,7 +98,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 
 		// This link says that Alice is nine years old.
 		addLinkWithBirthdate(time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))
-		noSuccessor("says something else now")
+		noSuccessor("now has other details")
 		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")
 
@@ -110,7 +110,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		// The links of a suspended attestor do not count.
 		d.setStatus(state.ID, "suspended")
 		alice.expectExit(program.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
-		alice.expectExit(program.ExitRefused, "does not count now", "grant", "renew", "--yes", "Bar")
+		alice.expectExit(program.ExitRefused, "is no longer valid", "grant", "renew", "--yes", "Bar")
 		alice.mustRun("vault", "rm", "--yes", holder.LinksStrand)
 		if left := alice.mustRun("grant", "list"); left != "" {
 			t.Errorf("a grant for links outlives their strand: %s", left)

@@ -36,7 +36,7 @@ func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 			"restore", "--rehearse", f.file("scratch"), "--store", "malformed", "--bucket", "malformed", good)
 
 		// No gate may start on the scratch directory.
-		f.expectGate(program.ExitRefused, "is from a rehearsal",
+		f.expectGate(program.ExitRefused, "is from a test restore",
 			"--data", f.file("scratch"), "--revocations", f.file("other"), "--ready-file", f.file("other-ready"))
 		f.mustRun("gate", "restore", "--rehearse", f.file("without-settings"), good)
 

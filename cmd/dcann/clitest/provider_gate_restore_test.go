@@ -212,7 +212,7 @@ func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
 		f.stop(os.Interrupt)
 		f.backUpTo(dir, "-piece-", "--journal", journal)
 
-		refusal := f.expectGate(program.ExitRefused, "If that was a drill", "restore", "--plan", dir)
+		refusal := f.expectGate(program.ExitRefused, "If that was a test restore", "restore", "--plan", dir)
 		flags := strings.Fields(refusal[strings.LastIndex(refusal, "--timeline"):])
 		f.expectGate(program.ExitOK, "revocations replayed: 0", "restore", "--data", f.file("without"), "--timeline", flags[1], dir)
 		f.expectGate(program.ExitOK, "revocations replayed: 1", "restore", "--data", f.file("with"), "--timeline", flags[1],

@@ -54,7 +54,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 		verify(p.writeFile("forged.grant", sign("other.pem", began)), bundle, file).expect(program.ExitRefused, "forged.grant: ", "has signed it")
 		verify(bundle, sign("grant.pem", began.Add(-25*time.Hour))).expect(program.ExitRefused, "expired")
 		verify(bundle, sign("grant.pem", began.Add(time.Hour))).expect(program.ExitRefused, "not yet valid")
-		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(program.ExitRefused, "no valid grant")
+		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(program.ExitRefused, "not a valid grant")
 		verify(p.writeFile("notes.txt", "hello")).expect(program.ExitRefused, "expected a bundle of dcann prove")
 		huge := p.writeFile("huge.grant", good+strings.Repeat("A", program.MaxGrantFile))
 		verify(huge).expect(program.ExitUsage, "huge.grant is too long for a grant", "!huge.grant: ")

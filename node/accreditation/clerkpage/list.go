@@ -223,7 +223,7 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 		case row.Alarm() != nil:
 			alert = "an earlier decision is in force, not your last one"
 		case n.EndsGrants():
-			alert = "approved as sold, which ends all the permissions that people have given it"
+			alert = "approved as sold, which ends all the grants that people have given it"
 		}
 		entries[i] = &row.Entry
 		cells[row.ID] = []string{string(n.Verdict), n.Note, alert}

@@ -38,7 +38,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 		}
 		leaves = leaves[:min(int64(len(leaves)), stored.Log.Size()-rebuilt.Size())]
 		if len(leaves) == 0 {
-			return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
+			return fmt.Errorf("the database is inconsistent: the log's Merkle tree has %d leaves, but the log has only %d entries",
 				stored.Log.Size(), rebuilt.Size())
 		}
 
@@ -68,7 +68,7 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 
 	from := p.At * len(merkle.Hash{})
 	if len(hashes) < from+len(p.Hashes) || !bytes.Equal(hashes[from:][:len(p.Hashes)], p.Hashes) {
-		return fmt.Errorf("the database is inconsistent: the hash block %s of the log does not match the journal", tile.Path())
+		return fmt.Errorf("the database is inconsistent: the hash block %s of the log does not match the log's entries", tile.Path())
 	}
 	return nil
 }

@@ -201,7 +201,7 @@ export const isActive = (party, role) =>
  */
 export function checkAccredited(permission, life, company) {
   if (!isActive(company, 'recipient')) {
-    throw new Refusal('grantee-inactive', `${company.id} is not an active, accredited recipient`)
+    throw new Refusal('grantee-inactive', `${company.id} is not an active, accredited company`)
   }
 
   const uses = (company.accreditedUses ?? []).filter(

@@ -116,7 +116,7 @@ export class GrantRequest {
   async check(company, now = Date.now() / 1000) {
     const { payload } = this.#signed
     if (company.id !== this.company || !isActive(company, 'recipient')) {
-      throw new Refusal('grantee-inactive', `${this.company} is not an active, accredited recipient`)
+      throw new Refusal('grantee-inactive', `${this.company} is not an active, accredited company`)
     }
 
     const key = company.record?.keys.find(

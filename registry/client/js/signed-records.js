@@ -65,7 +65,7 @@ export async function verifySignature(signature, { company, keyring }) {
   }
 
   if (!isActive(company, 'recipient')) {
-    throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited recipient now`)
+    throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited company now`)
   }
   if (company.organisation?.epoch !== epoch) {
     throw new Refusal('epoch-changed', `the legal identity of ${iss} has changed since it signed in epoch ${epoch}`)

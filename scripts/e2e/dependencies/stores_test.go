@@ -57,7 +57,7 @@ func wrongBucketKey(t *testing.T) fault {
 
 	f := s.startGate("--bucket s3://vault --bucket-endpoint " + endpoint)
 	f.inject = func() { install("a-mistyped-key") }
-	f.cause = `the bucket does not serve.*keys are wrong`
+	f.cause = `the bucket is unavailable.*keys are wrong`
 	f.repair = func() { install(storagetest.Password) }
 	return f
 }

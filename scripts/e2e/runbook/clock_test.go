@@ -60,7 +60,7 @@ func procedureClock(t *testing.T) {
 
 	// No retries: the check cannot be complete before the clocks are confirmed.
 	r := d.shell(g.next("dcann cluster check") + " --retry 0s")
-	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(misdated) || !strings.Contains(out, "entries of the journal are dated later") {
+	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(misdated) || !strings.Contains(out, "entries of the log are dated later") {
 		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(misdated), out)
 	}
 

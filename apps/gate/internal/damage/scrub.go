@@ -76,7 +76,7 @@ func (s *Scrub) page(ctx context.Context, after string) (string, error) {
 			return after, ctx.Err()
 		}
 		if err != nil {
-			return last, fmt.Errorf("scrub: %w", err)
+			return last, fmt.Errorf("integrity check: %w", err)
 		}
 		return last, s.pause(ctx, scrubPause)
 	}

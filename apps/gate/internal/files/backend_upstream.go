@@ -311,7 +311,7 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, place rows.Place) error
 		return p.recordRemains(ctx, place, at.Path, doubt)
 	}
 	if err != nil {
-		return wrapUpstreamError(fmt.Errorf("delete the folder of the place %s: %w", path, err))
+		return wrapUpstreamError(fmt.Errorf("delete the upstream's folder for %s: %w", path, err))
 	}
 	return p.Store.Update(ctx, place.Holder, func(t *rows.Txn) error {
 		journal.ReleaseFolder(t, place.Holder, at.Path, p.Now())

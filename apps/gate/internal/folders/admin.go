@@ -113,12 +113,12 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 	holder := ps.Parties.GetFresh(ctx, id)
 	switch err := lookups.RequireProved(holder.Party); {
 	case err != nil:
-		return grant.Errorf(grant.ReasonOf(err), "no place was added, because the passport cannot be verified: %v",
+		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
 			ps.Parties.WithCause(id, err))
 	case holder.Closed:
-		return grant.Errorf(vault.NotFound, "no place was added, because the passport %s is closed", id)
+		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", id)
 	case holder.Gone():
-		return grant.Errorf(vault.NotFound, "no place was added, because the registry has no passport %s: check its spelling", id)
+		return grant.Errorf(vault.NotFound, "no folder was assigned, because the registry has no passport %s: check its spelling", id)
 	case holder.Record.Kind != registry.Passport:
 		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
 	}
@@ -179,7 +179,7 @@ func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (pat
 // checkFree fails unless a passport may get a folder. The caller has the lock rows.PrefixPlace.
 func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
 	if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
-		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the log is %s: "+
+		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
 			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
 	}
 	if t.FolderInUse(folder) {
@@ -209,11 +209,11 @@ func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
 		return nil
 	case rival.State == rows.Assigned:
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder whose assignment a restore has lost, and that stays "+
-			`reserved for the customer whose alias in the log is %s: repeat "dcann gate place add" for that customer, `+
+			`reserved for the customer whose alias in the server log is %s: repeat "dcann gate place add" for that customer, `+
 			`or release the folder with "dcann gate place remove --keep-files"`, folder, rival.Customer)
 	default:
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder that may still have files of an earlier customer, "+
-			`whose alias in the log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
+			`whose alias in the server log is %s: choose another path, or first finish "dcann gate customer erase" for that customer`+
 			orUnassign, folder, rival.Customer)
 	}
 }
@@ -241,7 +241,7 @@ func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error)
 
 	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
 	if err == nil && !found {
-		err = grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
+		err = grant.Errorf(vault.NotFound, `there is no folder at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 	return p, err
 }
@@ -260,7 +260,7 @@ func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 	return err
 }
 
-const notRemoved = `the place has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
+const notRemoved = `the folder has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
 
 // UnassignAt removes the place at a path or in a folder permanently, and sends nothing to the upstream. No row may stay in the
 // trash: it would reserve the folder, and an erase of the passport would delete the files.
@@ -300,7 +300,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			var current rows.Place
 			if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
-				return grant.Errorf(vault.Conflict, "the place has changed meanwhile: run the command again")
+				return grant.Errorf(vault.Conflict, "the folder has changed meanwhile: run the command again")
 			}
 
 			journal.ReleaseFolder(t, p.Holder, t.Folder(p.Path), ps.Now())

@@ -155,7 +155,8 @@ func (r *Reacceptor) Warnings(ctx context.Context, own *lookups.Resolved) []stri
 	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.Running():
 		return []string{prefix + "the gate has not yet accepted all public strands again: lookups may show no endpoint for them"}
 	case failed:
-		return []string{prefix + "some public strands could not be accepted again: the gate retries every minute, and its log has the causes"}
+		return []string{prefix + "some public strands could not be accepted again: " +
+			"the gate retries every minute, and its server log has the causes"}
 	}
 	return nil
 }

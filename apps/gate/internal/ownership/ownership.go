@@ -286,7 +286,8 @@ func (o *Claim) Warnings(ctx context.Context) (all []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.failure != nil && !errors.Is(o.failure, storage.ErrUnavailable) { // storeHealth reports an outage
-		all = append(all, "the gate cannot renew its mark in the bucket, so a restore would not notice that it runs: "+o.failure.Error())
+		all = append(all, "the gate cannot renew its heartbeat in the bucket, "+
+			"so a restore would not notice that it runs: "+o.failure.Error())
 	}
 	return all
 }

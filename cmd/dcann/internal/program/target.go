@@ -31,7 +31,7 @@ const (
 	// Each of these replaces only an earlier file of its kind, or an empty one.
 	Results     Target = "result of a list"
 	ReadyFile   Target = "ready file"
-	MetricsFile Target = "metrics file of a rehearsal"
+	MetricsFile Target = "metrics file of a test restore"
 	Sample      Target = "sample"
 
 	// Download replaces a file only with --replace. The command asks MayOverwrite, since only it knows what differs.

@@ -151,5 +151,5 @@ func (t transport) advice(err error) string {
 	case elsewhere:
 		return "give --registry a name or address that the certificate is for"
 	}
-	return "look whether this machine's clock is right, and tell the registry's operator"
+	return "check this machine's clock, and tell the registry's operator"
 }

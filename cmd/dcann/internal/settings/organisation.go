@@ -111,7 +111,7 @@ func (s *Settings) checkSocket() error {
 	case admin != "" && admin != httpservice.AdminOff && !namesSocket:
 		return errtag.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.SocketPath()) > httpservice.MaxSocketPath:
-		return errtag.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
+		return errtag.Usagef("the path of the admin socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
 			s.SocketPath(), httpservice.MaxSocketPath)
 	}
 	return nil

@@ -61,7 +61,7 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 		}
 
 		if !choice.worthWaiting || time.Since(started) > c.CatchUpTimeout {
-			return "", peerrpc.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again",
+			return "", peerrpc.Unavailable("%s, so %s remains the leader: see dcann cluster status --config FILE, and try again",
 				choice.reason, c.Name)
 		}
 		time.Sleep(2 * lifecycle.LeaderPollInterval)
@@ -84,7 +84,7 @@ func (c *Coordinator) TransferTo(name string) error {
 
 	if err != nil {
 		c.Transfers.Suspect() // the transfer may still be in progress
-		return peerrpc.Unavailable("leadership was not handed over: %v; node %s leads on", err, c.Name)
+		return peerrpc.Unavailable("leadership was not handed over: %v; node %s remains the leader", err, c.Name)
 	}
 	return nil
 }

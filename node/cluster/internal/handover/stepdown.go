@@ -117,7 +117,7 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 		return
 	}
 
-	what := fmt.Sprintf("node %s hands leadership over to the fitter node %s: %s", s.Name, successor, faults)
+	what := fmt.Sprintf("node %s hands leadership over to the healthier node %s: %s", s.Name, successor, faults)
 	s.countAndLog(term, what, "successor", successor)
 	err = s.Coordinator.TransferTo(successor)
 	if err == nil || !s.Raft.IsLeader() {
@@ -135,7 +135,7 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 // mute stops this leader's heartbeats for the rest of the term. It works even if Raft's main loop hangs.
 func (s *StepDown) mute(term uint64, faults health.Faults) {
 	s.Replication.Mute(term)
-	s.countAndLog(term, fmt.Sprintf("node %s falls silent, so that the others elect a leader: %s", s.Name, faults))
+	s.countAndLog(term, fmt.Sprintf("node %s stops sending Raft messages, so that the others elect a leader: %s", s.Name, faults))
 }
 
 func (s *StepDown) countAndLog(term uint64, what string, fields ...any) {

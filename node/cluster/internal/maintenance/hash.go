@@ -113,7 +113,7 @@ func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
 // member can ask for it, so only one scan runs at a time.
 func (h *Hasher) verifyState(ctx context.Context) error {
 	if h.Scanning.Acquire(ctx, 1) != nil {
-		return peerrpc.Unavailable("another check was reading the state of node %s for as long as there was time: try again", h.Name)
+		return peerrpc.Unavailable("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)
 	}
 	defer h.Scanning.Release(1)
 	return h.StateDir.VerifyCopy(ctx, h.State)

@@ -87,9 +87,9 @@ func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) 
 		fault.Set(err)
 		switch {
 		case err != nil && !wasFailing:
-			s.Event(event.ScrubFailed, fmt.Sprintf("scrub failed, erased data is still in the files: %v", err), "error", err)
+			s.Event(event.ScrubFailed, fmt.Sprintf("the erasure scrub failed, so erased data is still in the files: %v", err), "error", err)
 		case err == nil && wasFailing:
-			s.Event(event.ScrubRecovered, "the scrub works again")
+			s.Event(event.ScrubRecovered, "the erasure scrub works again")
 		}
 	})
 }
@@ -137,7 +137,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 		return nil
 	}
 	return peerrpc.Unavailable("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
-		"wait for their end, or stop what reads them", strings.Join(names, ", "))
+		"wait until they are released, or stop what reads them", strings.Join(names, ", "))
 }
 
 // expireSnapshots ends the snapshots that would keep the oldest erasure past its deadline.

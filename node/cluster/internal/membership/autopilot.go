@@ -188,7 +188,7 @@ func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 		if d.node.Life.Await(context.Background(), removal) != nil {
 			return
 		}
-		what := fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster", server.Name, d.node.RemoveDeadAfter)
+		what := fmt.Sprintf("node %s was unreachable for more than %s: it is removed from the cluster", server.Name, d.node.RemoveDeadAfter)
 		d.node.Event(event.DeadMemberRemoved, what, "member", server.Name)
 	})
 }

@@ -159,7 +159,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 // lock takes Changing, unless ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
 	if c.Changing.Acquire(ctx, 1) != nil {
-		return peerrpc.Unavailable("another change of the members is under way, or the time for this one is over: " +
+		return peerrpc.Unavailable("another membership change is under way, or this one has timed out: " +
 			"nothing was changed, try again")
 	}
 	return nil

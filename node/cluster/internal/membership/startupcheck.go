@@ -142,8 +142,8 @@ func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
 			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
 	}
 
-	what := fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, "+
-		"and they end before; it votes again when a leader has admitted it and it has caught up",
+	what := fmt.Sprintf("the data of node %s are an older copy: node %s saw them reach entry %d, "+
+		"but they end before it; the node votes again when a leader has admitted it and it has caught up",
 		s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
 	s.Event(event.OutdatedData, what, "member", s.Name, "index", answer.Hello.Reached.Index)
 	if err := s.Data.MarkForgot(); err != nil {

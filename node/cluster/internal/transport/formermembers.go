@@ -158,8 +158,8 @@ func (f *FormerMembers) warnOnce(name string) {
 	}
 	f.logged[name] = true
 
-	what := fmt.Sprintf("node %s, without which the registry of node %s was recovered, runs with its data of before, "+
-		"and is not listened to: %s. If it was joined again and leads by now, this node was away for too long: empty this one's",
+	what := fmt.Sprintf("node %s was left out when the registry of node %s was recovered, and still runs with its old data, "+
+		"so its messages are ignored: %s. If it has rejoined and is the leader, this node was away for too long: empty this node",
 		name, f.Name, f.splitBrainAdvice())
 	f.Event(event.RegistrySplit, what, "member", name)
 }

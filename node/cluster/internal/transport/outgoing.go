@@ -109,7 +109,7 @@ func (f *Filter) RequestPreVote(
 	}
 
 	if !f.Participation.HasStarted() {
-		return peerrpc.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
+		return peerrpc.Unavailable("node %s does not stand for election yet: it first asks the other nodes how far its data reached",
 			f.Name)
 	}
 

@@ -133,7 +133,7 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 // interruptSnapshot breaks the connection of a stalled snapshot, which makes the blocked Read fail.
 func (f *Filter) interruptSnapshot() {
 	if links, ok := f.Links.(peerrpc.Interrupter); ok {
-		f.Event(event.SnapshotStalled, "nothing comes any more of the state that is being received: it will be sent anew")
+		f.Event(event.SnapshotStalled, "the transfer of the state to this node has stalled: the state will be sent again")
 		links.Interrupt()
 	}
 }

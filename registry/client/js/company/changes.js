@@ -33,10 +33,10 @@ export async function readFeed(signal, vaults, provider, cursor) {
     const receipts = page.receipts ?? []
     const isValid = Array.isArray(receipts) && receipts.length <= maxReceipts && isFeedCursor(page.next)
     const advances = page.next !== cursor || page.reset || !page.more
-    check(isValid && advances, 'wrong-gate', 'the gate returned an invalid page of its feed')
+    check(isValid && advances, 'wrong-gate', 'the gate returned an invalid page of its grant feed')
 
     for (const line of receipts) {
-      const context = "the gate's feed has an invalid receipt"
+      const context = "the grant feed has an invalid receipt"
       const { payload } = await convertRefusal(() => split(line?.receipt), context, 'wrong-gate')
       if (ends(payload.event) && isName(payload.grant)) names.add(payload.grant)
     }

@@ -169,7 +169,7 @@ export function readNamedSuccessor(provider, name) {
 export function checkSucceeds({ content }, { content: old }, previous) {
   check(content.replaces === previous, 'false-successor', `the new grant does not replace ${previous}`)
   check(content.iss === old.iss, 'false-successor', 'the new grant is from another passport')
-  check(isDeepStrictEqual(content.grantee, old.grantee), 'false-successor', 'the new grant has another grantee')
+  check(isDeepStrictEqual(content.grantee, old.grantee), 'false-successor', 'the new grant is for another company')
   check(content.nonce === old.nonce, 'false-successor', 'the new grant answers another request')
   checkSameTerms(content, old, 'false-successor')
 }

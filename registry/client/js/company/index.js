@@ -192,7 +192,7 @@ export class Company {
 
     const { isComplete, ...changes } = await readFeed(signal, this.#vaults, String(provider).trim(), cursor ?? '')
     if (!isComplete) {
-      const message = `the feed of ${provider} is incomplete: pass onReset, and check all grants of that provider`
+      const message = `the grant feed of ${provider} is incomplete: pass onReset, and check all grants of that provider`
       check(onReset, 'reset', message)
       await onReset()
     }

@@ -47,10 +47,10 @@ def read_feed(deadline: Deadline, vaults: Vaults, provider: str, cursor: str) ->
         page = login.gate.call(deadline, "GET", route, login.token, lambda reply: read_json(reply, "next"))
 
         advances = page["next"] != cursor or page.get("reset") or not page.get("more")
-        check(is_page(page) and advances, "wrong-gate", "the gate returned an invalid page of its feed")
+        check(is_page(page) and advances, "wrong-gate", "the gate returned an invalid page of its grant feed")
 
         for line in page.get("receipts") or []:
-            receipt = JWS(line["receipt"], "receipt in the gate's feed", "wrong-gate").claims
+            receipt = JWS(line["receipt"], "receipt in the grant feed", "wrong-gate").claims
             if receipt.get("event") in ("revoked", "replaced") and is_name(receipt.get("grant")):
                 names.append(receipt["grant"])
         was_reset = was_reset or bool(page.get("reset"))

@@ -121,7 +121,7 @@ def check_succeeds(successor: JSON, stored: JSON, previous: str) -> None:
     """A gate does not return replaced grants, so the last grant of a chain is compared with the stored one."""
     check(successor.get("replaces") == previous, "false-successor", f"the new grant does not replace {previous}")
     check(successor["iss"] == stored["iss"], "false-successor", "the new grant is from another passport")
-    check(successor["grantee"] == stored["grantee"], "false-successor", "the new grant has another grantee")
+    check(successor["grantee"] == stored["grantee"], "false-successor", "the new grant is for another company")
     check(successor["nonce"] == stored["nonce"], "false-successor", "the new grant answers another request")
     check_same_terms(successor, stored, "false-successor")
 

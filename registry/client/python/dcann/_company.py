@@ -215,7 +215,7 @@ class Company:
         if is_complete:
             return changes
         if not on_reset:
-            message = f"the feed of {provider} is incomplete: pass on_reset, and check all grants of that provider"
+            message = f"the grant feed of {provider} is incomplete: pass on_reset, and check all grants of that provider"
             raise DcannError("reset", message)
         on_reset()
         return changes

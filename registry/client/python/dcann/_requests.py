@@ -106,7 +106,7 @@ def signing_keys(company: JSON) -> list[JSON]:
 def check_accredited(company: JSON, detail: JSON, redirect_uri: str) -> None:
     record = company.get("record", {})
     is_active = company.get("organisation", {}).get("status") == "active" and "recipient" in record.get("roles", [])
-    check(is_active, "grantee-inactive", f"{company['id']} is not an active, accredited recipient: see dcann org show")
+    check(is_active, "grantee-inactive", f"{company['id']} is not an active, accredited company: see dcann org show")
 
     bounds = [
         use.get("max", {}) for use in company.get("accreditedUses", [])

@@ -30,7 +30,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   // Only accredited organisations are listed, and a hostile name stays text.
   await page.getByRole('link', { name: 'Organisations in XZ' }).click()
   await reloadUntil(
-    'Can request Interest. Purpose: Marketing. Limits: permission lasts up to 30 days; used up to 4 times every 30 days.',
+    'Can request Interest. Purpose: Marketing. Limits: grant lasts up to 30 days; used up to 4 times every 30 days.',
   )
   assert.equal(await page.getByRole('link', { name: hostile }).count(), 1)
   assert.equal((await page.locator('img, script').count()) + (await page.getByText('Not accredited').count()), 0)

@@ -234,7 +234,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 	}
 
 	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
-		Help: "Logins by their end: attested, or the error."}, []string{"result"})
+		Help: "Logins by outcome: attested, or the error."}, []string{"result"})
 	logins.WithLabelValues("attested") // these start at 0, so that the first one shows as a rise
 	logins.WithLabelValues("server_error")
 	env.Metrics.MustRegister(logins)

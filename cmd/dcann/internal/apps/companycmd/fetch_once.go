@@ -53,7 +53,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	}
 	advice := "look at dcann fetch receipts before you try again"
 	if digest != "" && durable.Replace(path, note, 0o600) == nil { // the grant may come from a pipe, or a read-only directory
-		advice = "the same command again adds it only if it is missing"
+		advice = "rerunning the command adds it only if it is missing"
 	}
 
 	r, err = access.Append(ctx, location, u)

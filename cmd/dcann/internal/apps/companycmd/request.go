@@ -28,7 +28,7 @@ func NewRequestCommand(s *program.Session) *cobra.Command {
 	opts := &requestOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
-		Short: "create a permission request; prints the link for the holder",
+		Short: "create a request for a grant; prints the link for the holder",
 		Long: `Signs a request from the company DID, and prints it for the holder's wallet. It first validates the
 request as the wallet will: the purpose, classes and limits must fit one accredited use, and the
 response must go to the accredited domain.
@@ -44,7 +44,7 @@ a given month on. The holder can choose a later month. Wallets without shape sup
 include each claim's class.
 
 --sign-in asks the holder to prove control of their passport. No new grant is created if a live one
-covers the request. For a sign-in alone, omit all permission flags.`,
+covers the request. For a sign-in alone, omit all flags that describe a grant.`,
 		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
   dcann request --key sign.pem --purpose ServicePersonalisation --shape purchase --since 2026-01 \

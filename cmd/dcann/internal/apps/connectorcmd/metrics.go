@@ -17,16 +17,16 @@ func metrics(c *connector.Connector) metric.Func {
 		s.Counter("dcann_connector_logins_begun_total", "Logins whose page was shown.", l.Begun)
 		ends := map[string]uint64{"signed-in": l.SignedIn, "denied": l.Denied, "refused": l.Refused, "failed": l.Failed}
 		for result, n := range ends {
-			s.Counter("dcann_connector_logins_total", "Logins by their end: signed-in, denied, refused or failed.", n, "result", result)
+			s.Counter("dcann_connector_logins_total", "Logins by outcome: signed-in, denied, refused or failed.", n, "result", result)
 		}
 
 		n := c.News.Stats()
 		s.Counter("dcann_connector_notices_total", "Notices from vaults.", n.Notices)
 		s.Counter("dcann_connector_notices_refused_total", "Notices that their senders must repeat.", n.NoticesRefused)
-		s.Counter("dcann_connector_fetches_total", "Pages of news that vaults were asked for.", n.Fetches)
-		s.Counter("dcann_connector_fetch_failures_total", "Pages of news that could not be read.", n.FetchFailures)
+		s.Counter("dcann_connector_fetches_total", "Pages of grant feeds that were requested from vaults.", n.Fetches)
+		s.Counter("dcann_connector_fetch_failures_total", "Pages of grant feeds that could not be read.", n.FetchFailures)
 		s.Counter("dcann_connector_job_failures_total", "Tries of background jobs that failed, and will be repeated.", n.JobFailures)
-		s.Gauge("dcann_connector_vaults_failing", "Vaults with permissions whose news cannot be read.", float64(n.VaultsFailing))
+		s.Gauge("dcann_connector_vaults_failing", "Vaults with permissions whose grant feed cannot be read.", float64(n.VaultsFailing))
 		s.Gauge("dcann_connector_feeds_failing", "Registries whose events cannot be followed.", float64(n.FeedsFailing))
 
 		const triesHelp = "Tries to deliver a webhook: delivered or failed."

@@ -121,7 +121,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 
 	contacts, err := customers.ReadContacts(ctx, rows)
 	if err != nil {
-		a.Say("WARNING: cannot read whom it will call: %v", err)
+		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return
 	}
 

@@ -23,7 +23,7 @@ import (
 
 func newCustomerCommand(a *program.Session) *cobra.Command {
 	c := cli.Group("customer", "list, bill and erase customers, and set their quotas",
-		"A customer is a passport that has had a place at this gate.",
+		"A customer is a passport that has had a folder at this gate.",
 		newCustomerListCommand(a), newCustomerShowCommand(a), newCustomerSetCommand(a), newPurgeCommand(a), newEraseCommand(a))
 	c.Example = "  dcann gate customer list --config gate.yaml"
 	return c

@@ -25,7 +25,7 @@ damage.`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
-	scrub := c.Flags().Bool("scrub", false, "first read and verify all files, at full speed")
+	scrub := c.Flags().Bool("scrub", false, "first run an integrity check of all files, at full speed")
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile

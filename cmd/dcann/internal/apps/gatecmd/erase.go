@@ -18,7 +18,7 @@ func newEraseCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase PASSPORT",
 		Short: "erase all data of a customer permanently",
-		Long: `Permanently erases a customer. It revokes their grants, and deletes their places, files, deleted
+		Long: `Permanently erases a customer. It revokes their grants, and deletes their folders, files, deleted
 versions, grants, receipts, label and usage. With --upstream, it also deletes their folders there.
 This cannot be undone, so export their usage for the final bill first. The customer stays erased
 after a restore, provided that it replays the gate's revocation journal.

@@ -65,7 +65,7 @@ func newInviteCommand(a *program.Session) *cobra.Command {
 		Use:   "invite [LIST --out FILE]",
 		Short: "create an invitation code for one customer, or for each account in a list",
 		Long: `Prints an invitation code for one passport. A gate with --invitations requires a code before it
-gives a passport its first place. The customer who redeems the code gets its label, plan and quota,
+gives a passport its first folder. The customer who redeems the code gets its label, plan and quota,
 and its folders at the upstream. Whoever has the code can take those folders, so send it as you
 would a password. The gate stores only the code's hash.
 

@@ -55,7 +55,8 @@ the same --bucket.
 To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
 end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
 For the others, it uses the copies in backup-dir, and in SOURCE or beside it. If it cannot tell
-whether a copy is your gate's or a drill's, it refuses until you give --timeline or --no-changes.
+whether a copy is from your gate or from a test restore, it refuses until you give --timeline or
+--no-changes.
 
 --no-changes reads only the named backup, this gate's journal, and the files given with --replay.
 Use it after a break-in. Revocations and erasures that only other copies have are then undone.

@@ -54,7 +54,7 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 func (s *storeSettings) check() error {
 	switch {
 	case s.bucket != "" && s.upstream != "":
-		return errtag.Usagef("both --bucket and --upstream are set: choose one place for the files")
+		return errtag.Usagef("both --bucket and --upstream are set: choose one of them for the files")
 	case s.bucket == "" && s.bucketOptions != bucket.Options{}:
 		return errtag.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
 	case s.upstream == "" && s.upstreamAuth != "":
@@ -110,7 +110,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	if used, err := gate.HasPlaces(ctx, own); !used {
 		return err
 	}
-	return errtag.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
+	return errtag.Usagef(`--store has no folders, but %s has some. To take them along, run the gate with --read-only and without `+
 		`--store, make a backup with "dcann gate backup", and restore that with --migrate and --store. `+
 		`To begin without them, move %s away`, path, rowsFile)
 }

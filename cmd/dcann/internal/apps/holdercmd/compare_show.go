@@ -107,6 +107,6 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 	if r := s.Rank; r != nil {
 		_ = program.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
 	} else {
-		_ = program.PrintLine(w, "To see your place: dcann compare answer")
+		_ = program.PrintLine(w, "To see your rank: dcann compare answer")
 	}
 }

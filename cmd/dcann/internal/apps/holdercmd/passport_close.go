@@ -26,7 +26,7 @@ func NewPassportCloseCommand(s *program.Session) *cobra.Command {
 		Short: "export your data, delete it at all vaults, and deactivate your passport",
 		Long: `Closes your wallet's passport, and deletes its data at all vaults, including vaults that you have
 left. It stops all writes, revokes all grants, and exports your files, grants and receipts like
-dcann vault export. It then deletes your places and deactivates the passport.
+dcann vault export. It then deletes your folders and deactivates the passport.
 
 Nothing is deleted unless every vault has responded and the export is complete. If the command is
 interrupted, rerun it. After 72 hours, you can remove the passport from its registry with

@@ -32,14 +32,15 @@ func NewStrandMoveCommand(s *program.Session) *cobra.Command {
 		Short: "move strands to another provider, with their files and grants",
 		Long: `Moves strands to another provider, and deletes them at the old one. It copies and compares the
 files, updates your passport, and creates a successor for each grant that you confirm. It then
-compares the files again, and deletes the old place. The old vault redirects companies, so they do
+compares the files again, and deletes the old folder. The old vault redirects companies, so they do
 not have to ask you again. Strands that share a grant move together. A paused grant stops the move
 until it works again, or you revoke it.
 
-The old place is read-only from the first comparison on. If the move is interrupted, rerun the
+The old folder is read-only from the first comparison on. If the move is interrupted, rerun the
 command on any of your devices, or add --cancel. A stalled transfer times out after a minute;
---timeout changes that limit. The old place is not deleted while it has a damaged file. If its vault
-does not keep deleted files, deleting it requires --yes, and only the copied files are deleted.
+--timeout changes that limit. The old folder is not deleted while it has a damaged file. If its
+vault does not keep deleted files, deleting it requires --yes, and only the copied files are
+deleted.
 
 If the old vault is gone, --from-copy reads the files and grants from an export made with
 dcann vault export or the browser wallet. Only the grants that you name are moved, because you may
@@ -71,10 +72,10 @@ old grants.`,
 	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
 	f.BoolVar(&opts.list, "list", false, "list unfinished and undone moves")
 	f.BoolVar(&opts.cancel, "cancel", false,
-		"keep the strand where your passport points now, and delete its place at the other vault")
+		"keep the strand where your passport points now, and delete its folder at the other vault")
 	f.BoolVar(&opts.move.Abandon, "abandon", false,
 		"accept losing unreadable files, files missing from the export, and data left at an unreachable vault or by an earlier move")
-	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place, even if no vault lists its move as unfinished")
+	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old folder, even if no vault lists its move as unfinished")
 	f.BoolVar(&opts.move.KeepDeleted, "keep-deleted", false,
 		"when finishing a move, do not recopy files that you deleted at the new vault")
 	f.StringVar(&opts.fromCopy, "from-copy", "", "read the files and grants from this export instead of the old vault")

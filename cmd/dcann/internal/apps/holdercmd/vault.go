@@ -44,7 +44,7 @@ func newVaultAddCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add STRAND --class CLASS [--provider DID]",
 		Short: "set up storage at a provider, and add its strand to your passport",
-		Long: `Creates an empty place at a provider's gate, and adds a strand for it to your passport. The classes
+		Long: `Creates an empty folder at a provider's gate, and adds a strand for it to your passport. The classes
 describe its data: a company can access the strand only if it requests all of them. If the command
 is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…

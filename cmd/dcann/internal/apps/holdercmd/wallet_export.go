@@ -60,7 +60,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		return cli.ErrNoWallet
 	}
 	if opts.file == program.Stdout && opts.session.PrintsToTerminal() {
-		return errtag.Usagef("an export is not for a terminal: name a file, or send standard output to a file or a pipe")
+		return errtag.Usagef("an export cannot be written to a terminal: name a file, or send standard output to a file or a pipe")
 	}
 	if err := opts.session.RefusePassphrase("leave out --no-passphrase"); err != nil && opts.plain {
 		return err
@@ -79,7 +79,7 @@ func runWalletExport(opts *walletExportOptions) error {
 
 	care := "Nobody can open it without the passphrase, not even you"
 	if opts.plain {
-		care = "It is not sealed: whoever reads it has your keys"
+		care = "It is not encrypted: whoever reads it has your keys"
 	}
 	if opts.file == program.Stdout { // with -o json too, nothing may follow the export there
 		opts.session.Say("exported %s of %s. %s", text.Counted(files, "file", "files"), opts.session.Wallet, care)

@@ -91,7 +91,7 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 		o.Dir = cmp.Or(where.Dir, o.defaultDir)
 	}
 	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // no message may repeat it: it can have a key
-		return errtag.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return errtag.Usagef("the backup location is neither a directory nor a bucket: %w", err)
 	}
 
 	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")

@@ -43,9 +43,10 @@ For scheduled tests, add --unattended, which deletes the copy, and fails if the 
 older than --max-age. Run it on a machine that hosts no server. Give that machine its own key, and
 add the key as a second backup recipient.
 
-If two timelines overlap, as after a drill, you must choose one with --timeline. If a file is
-damaged or unreadable, the command uses others that reach the same recovery point. It retries an
-unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes that limit.`
+If two timelines overlap, as after starting a server on a test restore, you must choose one with
+--timeline. If a file is damaged or unreadable, the command uses others that reach the same recovery
+point. It retries an unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes
+that limit.`
 
 // AddTo gives a command the flags, their help, and the optional argument SOURCE. The command calls Begin, Locate and Finish.
 func (r *Restore) AddTo(c *cobra.Command) {

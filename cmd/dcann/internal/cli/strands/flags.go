@@ -29,7 +29,7 @@ func (s *Flags) Add(c *cobra.Command) {
 func (s *Flags) AddDescription(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.Visibility, "visibility", string(registry.Granted),
-		"public (needs --class), or granted: private, shown only with your permission")
+		"public (needs --class), or granted: private, shown only under a grant")
 	f.StringSliceVar(&s.Class, "class", nil, "data classes: terms from "+dpv.PersonalDataPrefix+" (the prefix is optional)")
 	f.StringSliceVar(&s.Tags, "tag", nil, "your own keywords, such as frequent-flyer")
 	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))

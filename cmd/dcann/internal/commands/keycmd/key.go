@@ -93,7 +93,7 @@ func runList(s *program.Session) error {
 			return errtag.Usage(err)
 		}
 		views[name] = viewOf(key)
-		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "sealed: dcann key show opens it")})
+		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "encrypted: dcann key show opens it")})
 	}
 	return s.Show(views, func(w io.Writer) { program.PrintNamed(w, 12, rows) })
 }

@@ -28,8 +28,8 @@ type nodeFlags struct{ file, admin string }
 
 func (o *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&o.file, "config", "", "the node's configuration file, used to find its admin address")
-	f.StringVar(&o.admin, "admin", "", "admin address to use instead: unix:PATH, or host:port together with --config")
+	f.StringVar(&o.file, "config", "", "the node's configuration file, used to find its admin socket")
+	f.StringVar(&o.admin, "admin", "", "admin socket to use instead: unix:PATH, or host:port together with --config")
 }
 
 // admin calls a node at its operator's address.
@@ -97,7 +97,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 	op.name = config.Name
 	op.Address = cmp.Or(o.admin, config.Admin, "unix:"+filepath.Join(config.Data, "admin.sock"))
 	if op.Address == node.AdminOff {
-		return nil, errtag.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
+		return nil, errtag.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin socket", o.file, config.Admin)
 	}
 	if !strings.HasPrefix(op.Address, "unix:") {
 		op.Token = func() (string, error) { return readToken(filepath.Join(config.Data, node.AdminTokenFile), op.Address) }
@@ -138,10 +138,10 @@ func readToken(file, address string) (string, error) {
 	token, err := os.ReadFile(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", registry.Errorf(registry.Unavailable, "the token for the admin address %s is missing: %v: "+
+		return "", registry.Errorf(registry.Unavailable, "the token for the admin socket %s is missing: %v: "+
 			"has the node been started with these settings?", address, err)
 	case err != nil:
-		return "", errtag.Usagef("cannot read the token for the admin address %s: %w: "+
+		return "", errtag.Usagef("cannot read the token for the admin socket %s: %w: "+
 			"run this as the user that the node runs as", address, err)
 	}
 	return strings.TrimSpace(string(token)), nil

@@ -63,11 +63,11 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	_ = program.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
 		ahead, text.Visible(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
-		_ = program.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
+		_ = program.PrintLine(w, "no entry of the log is dated later than that: only the policy is")
 		return
 	}
 
-	_ = program.PrintLine(w, "%d entries of the journal are dated later than that:", r.Count)
+	_ = program.PrintLine(w, "%d entries of the log are dated later than that:", r.Count)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
 	for _, e := range r.Written {

@@ -13,7 +13,7 @@ func NewClusterCommand(a *program.Session) *cobra.Command {
 serve reads and never vote. Start with dcann cluster init.
 
 You can send commands to any node of a running cluster, which forwards them to the leader. Select
-the node by its configuration file (--config D/n1/node.yaml) or its admin address (--admin
+the node by its configuration file (--config D/n1/node.yaml) or its admin socket (--admin
 unix:PATH). Only confirm-clock applies to the selected node itself.`,
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
 		newClusterResetCommand(a), newClusterSecretCommand(a),

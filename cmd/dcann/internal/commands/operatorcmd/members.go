@@ -28,9 +28,10 @@ func newClusterJoinCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "join --config FILE NAME=HOST:PORT",
 		Short: "add a running node to the cluster",
-		Long: `Adds a started node to the cluster. The node votes only after it has stored the log, so a join never
-endangers quorum. The command shows its progress, and returns when the node serves lookups and, unless
-it is a replica, votes. If you interrupt it, the node keeps catching up, and you can rerun it.
+		Long: `Adds a started node to the cluster. The node votes only after it has stored the Raft log, so a join
+never endangers quorum. The command shows its progress, and returns when the node serves lookups
+and, unless it is a replica, votes. If you interrupt it, the node keeps catching up, and you can
+rerun it.
 
 --config or --admin selects an existing member. HOST:PORT is where the members reach the new node
 (its node-address or node-listen). For a founding node, it must match the address in all nodes'
@@ -94,7 +95,7 @@ func (op *admin) tellJoin(ctx, told context.Context, name string) {
 		}
 		for _, n := range o.Nodes {
 			if n.Name == name && n.Lacks.Reason == "" {
-				op.app.Say("node %s is catching up, and has applied %d of %d log entries. "+
+				op.app.Say("node %s is catching up, and has applied %d of %d Raft log entries. "+
 					"It continues even if you stop this command", name, n.Applied, o.Commit)
 			}
 		}

@@ -28,8 +28,9 @@ Run the command on a voter. The registry then ignores that witness's unproven cl
 witness cosigns the log again. You cannot overrule a witness that presents a conflicting checkpoint
 signed with the log's own key.
 
-A voter also stops if its backups have later writes than its data. If those files are a drill's or
-forged, give the word "backups" as WITNESS, on each voter that says so. This needs no leader.`,
+A voter also stops if its backups have later writes than its data. If those files are forged or from
+a test restore, give the word "backups" as WITNESS, on each voter that says so. This needs no
+leader.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.Exactly("WITNESS"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},

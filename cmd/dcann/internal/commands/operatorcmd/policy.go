@@ -179,7 +179,7 @@ with a current accreditation key. --accreditation and --service are whole lists.
 remove or promote a key, the command fails unless --withdraw or --promote names that key.
 
 An accreditation key that is also in --service is restricted. It can approve and suspend, but cannot
-revoke, raise an epoch or sign a policy.`,
+revoke, raise an organisation's epoch or sign a policy.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy next --key new.pem --accreditation new.pem --withdraw accreditation.pem --out fr-3.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,

@@ -19,7 +19,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 	survivor node.Survivor) error {
 	if node.WasBehindBackups(config, restore.PresentTimeline(survivor.Timelines)) {
 		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
-			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are a drill's, add --ignore-backups")
+			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are from a test restore, add --ignore-backups")
 	}
 	if where.Dir == "" {
 		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+
@@ -40,8 +40,8 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 	timelines := files.Timelines()
 	if t, found := timelineAhead(timelines, survivor); found {
 		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+
-			"and the timeline %s reaches index %d. Recover a node that is further, or run dcann cluster reset and dcann restore "+
-			"on each voter. To lose those writes, or if they are a drill's, add --ignore-backups",
+			"and the timeline %s reaches index %d. Recover a more up-to-date node, or run dcann cluster reset and dcann restore "+
+			"on each voter. To lose those writes, or if they are from a test restore, add --ignore-backups",
 			catalog, survivor.Index, survivor.Term, t, t.Index)
 	}
 

@@ -22,7 +22,7 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 	names := strings.NewReplacer("PARENT", lineage[0], "OWN", lineage[1], "OTHER", "0123456789ab",
 		"EARLIER", "20260101T000000Z", "LATER", "20260103T000000Z")
 
-	const behind = "Recover a node that is further, or run dcann cluster reset and dcann restore"
+	const behind = "Recover a more up-to-date node, or run dcann cluster reset and dcann restore"
 	const stale = "dcann restore --rehearse prints the index that the backups reach. If that is above 50, restore them"
 	for file, advice := range map[string]string{
 		"changes-registry-xa-n2-LATER-OWN-40-50-7.changes":      "",

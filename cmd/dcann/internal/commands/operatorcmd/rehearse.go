@@ -57,7 +57,7 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Fi
 	}
 
 	found := backups.Findings{
-		Summary: fmt.Sprintf("backup of country %s as of %s, last journal entry %d; passports: %d; organisations: %d; "+
+		Summary: fmt.Sprintf("backup of country %s as of %s, last log entry %d; passports: %d; organisations: %d; "+
 			"recovery point: %s; writes left out: %d",
 			r.Country, r.Created.Format(time.RFC3339), r.Position, r.Passports, r.Organisations, r.Reached, r.LeftOut),
 		Details:  r,

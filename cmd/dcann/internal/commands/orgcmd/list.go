@@ -66,7 +66,7 @@ get the next. For pending applications, use dcann org queue.`,
 	}
 
 	f := c.Flags()
-	f.StringVar(&opts.role, "role", "", "provider, recipient or attestor")
+	f.StringVar(&opts.role, "role", "", "provider, recipient (a company) or attestor")
 	f.StringVar(&opts.status, "status", "", "pending, active, suspended or revoked")
 	f.StringVar(&opts.query.Name, "name", "", "name prefix, ignoring case and accents")
 	f.StringVar(&opts.query.Domain, "domain", "", "host name")

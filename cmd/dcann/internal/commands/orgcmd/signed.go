@@ -26,7 +26,7 @@ oldest first. After a key theft, compare them with your own decisions: removing 
 undo them.
 
 Times are registry time, and each name is the one that the status applied to. "latest" marks an
-organisation's current status. The command reads the registry's whole journal, so run it close to a
+organisation's current status. The command reads the registry's whole log, so run it close to a
 node in a large country.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
@@ -60,7 +60,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	defer reg.Close()
 
 	search := statusSearch{key: key, names: map[registry.OpID]string{}, latest: map[registry.ID]*signedStatus{}}
-	progress := s.Progress("entries of the journal")
+	progress := s.Progress("entries of the log")
 	err = reg.Events(ctx, client.Follow{}, func(e wire.Event) error {
 		progress.Count(int(e.Position), 0)
 		return search.add(e)
@@ -71,7 +71,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	}
 
 	if !search.knowsKey() {
-		return registry.Errorf(registry.NotFound, "no policy or status in this registry's journal has the key %s: check the key and --registry", key)
+		return registry.Errorf(registry.NotFound, "no policy or status in this registry's log has the key %s: check the key and --registry", key)
 	}
 	s.Say("the key %s has signed %s", key, text.Counted(len(search.found), "status", "statuses"))
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
@@ -102,7 +102,7 @@ func (q *statusSearch) add(e wire.Event) (err error) {
 	}
 
 	if err != nil {
-		return fmt.Errorf("entry %d of the journal: %w", e.Position, err)
+		return fmt.Errorf("entry %d of the log: %w", e.Position, err)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ type statusOptions struct {
 func (o *statusOptions) add(f *pflag.FlagSet) {
 	f.StringVar(&o.keyFile, "accreditation-key", "", "the registry's accreditation key file")
 	f.StringVar(&o.reason, "reason", "", "reason for the decision; this is public")
-	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged; initially 1)")
+	f.Uint64Var(&o.epoch, "epoch", 0, "the organisation's epoch, which rises when it is sold (default: unchanged; initially 1)")
 	f.BoolVar(&o.sameOwner, "same-owner", false,
 		"the owner is the same despite a new name, LEI or jurisdiction, so its grants continue")
 }

@@ -63,7 +63,7 @@ fails if a restored node has not started its new log.`,
 	f.StringVar(&opts.from, "from", "", "keep the witnesses and the quorum of this trust `file`")
 	f.StringArrayVar(&opts.keys, "key", nil, "a checkpoint `key`: a key file or a Multikey")
 	f.StringVar(&opts.origin, "origin", "",
-		"with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore (default: the only log of --from)")
+		"with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/TIMELINE after a restore (default: the only log of --from)")
 	c.RunE = func(c *cobra.Command, _ []string) error { return runTrust(c.Context(), opts) }
 	return c
 }

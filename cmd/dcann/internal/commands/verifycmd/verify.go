@@ -274,7 +274,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a broken bundle has signed texts too
 		return nil, nil, notBundle
 	case signed != "":
-		return nil, nil, fmt.Errorf("it is a signed text, but no valid grant: %w", notGrant)
+		return nil, nil, fmt.Errorf("it is a signed JWT, but not a valid grant: %w", notGrant)
 	}
 	return nil, nil, registry.Errorf(registry.KindOf(notBundle), "expected a bundle of dcann prove, which is JSON, or a grant")
 }

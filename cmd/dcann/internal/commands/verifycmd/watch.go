@@ -40,12 +40,12 @@ func NewWatchCommand(s *program.Session) *cobra.Command {
 		Short: "watch passports or a registry for changes",
 		Long: watchAnswersHelp + `
 
-In all other cases, it streams one registry's journal, unverified and in order, and reconnects
+In all other cases, it streams one registry's log, unverified and in order, and reconnects
 automatically. Passports appear under a key derived from their identifier. If you pass identifiers,
 only their entries are shown, by name. To resume later, pass the last cursor (the first column) to
 --after.
 
-With up to 10 identifiers and a journal of over 50,000 entries, the command sends the identifiers to
+With up to 10 identifiers and a log of over 50,000 entries, the command sends the identifiers to
 the registry, so that it can skip to their entries. To keep them private, pass --after 0.
 
 A restore or a recovery can lose changes. If you have seen a lost change, a line on standard error
@@ -65,8 +65,8 @@ from this registry. If it is, discard everything and restart with --after start.
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the journal")
-	f.BoolVar(&opts.untilNow, "until-now", false, "stop after one round of a list, or at the end of the journal")
+	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the log")
+	f.BoolVar(&opts.untilNow, "until-now", false, "stop after one round of a list, or at the end of the log")
 	f.BoolVar(&opts.seals, "seals", false, "also print the log's seals; a seal's root covers all earlier changes")
 	f.BoolVar(&opts.answers, "answers", false, "report changes to these identifiers' results, as for a list")
 	f.BoolVar(&opts.table, "table", false, "print JSON events that keep a table: every result, its changes, and whether it is fresh")
@@ -88,7 +88,7 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	forAnswers := []string{"table", "state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
-		if err := opts.session.RefuseTyped("on the journal, which is not verified (identifiers with --answers are)", "trust"); err != nil {
+		if err := opts.session.RefuseTyped("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
 			return err
 		}
 		return watchJournal(ctx, opts)

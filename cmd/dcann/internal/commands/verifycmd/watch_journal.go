@@ -68,7 +68,7 @@ func (o *journalOutput) parted(last wire.Cursor, why error) {
 	o.printed = last.Next
 
 	s := o.session
-	s.Say("discard the changes printed after journal position %s: the registry has lost them, "+
+	s.Say("discard the changes printed after log position %s: the registry has lost them, "+
 		"and the changes printed next replace them (%v)", last, why)
 	if s.Output == "json" {
 		_ = program.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next

@@ -106,7 +106,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		if p.Version != 1 || dir != "" {
 			base, err = pinnedZone(dir, root)
 		} else {
-			err = s.RefuseTyped("on a zone's first proposal, which no root precedes", "zone-root")
+			err = s.RefuseTyped("on a zone's first proposal, which has no earlier root", "zone-root")
 		}
 		if err != nil {
 			return err
