@@ -110,7 +110,7 @@ services:
     environment: &gate-environment
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/gate.yaml
-      STATE_DIRECTORY: /var/lib/dcann-revocations # for the marker that keeps it from starting as a new gate
+      STATE_DIRECTORY: /var/lib/dcann-revocations # for the marker file that keeps it from starting as a new gate
     healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7431"]}
     ports: ["127.0.0.1:7430:7430", "127.0.0.1:7431:7431"]
     volumes:
@@ -153,7 +153,7 @@ services:
     environment:
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/connector.yaml
-      STATE_DIRECTORY: /var/lib/dcann-started # for the marker that keeps it from starting as a new connector
+      STATE_DIRECTORY: /var/lib/dcann-started # for the marker file that keeps it from starting as a new connector
     healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7482"]}
     ports: ["127.0.0.1:7480:7480", "127.0.0.1:7481:7481", "127.0.0.1:7482:7482"] # only 7480 is for the proxy
     volumes:

@@ -18,7 +18,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} must not get requests. Its /readyz says why."
+          summary: "{{ $labels.instance }} is not ready for requests. Its /readyz says why."
           runbook: runbook.md#a-server-is-down-or-not-ready
       - alert: DcannWarning
         expr: dcann_warning == 1
@@ -84,7 +84,7 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} keeps refusing clients for their rate. A load balancer may be missing from trusted-proxies."
+          summary: "{{ $labels.instance }} keeps rate-limiting clients. A load balancer may be missing from trusted-proxies."
           runbook: runbook.md#clients-are-throttled
       - alert: DcannConnectionsRefused
         expr: rate(dcann_http_connections_closed_total{which="new"}[5m]) > 0
@@ -98,13 +98,13 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has used nine tenths of its descriptors."
+          summary: "{{ $labels.instance }} has used 90% of its file descriptors."
           runbook: runbook.md#too-many-connections
       - alert: DcannRestarts
         expr: changes(process_start_time_seconds{job=~"dcann.*"}[30m]) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} starts over and over."
+          summary: "{{ $labels.instance }} keeps restarting."
           runbook: runbook.md#a-server-is-down-or-not-ready
 
   # Nodes, gates and connectors. The servers of one job have the same data, so a backup of any one is enough.
@@ -147,20 +147,20 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The gate {{ $labels.instance }} has not backed up its journal for ten minutes. A restore could lose revocations."
+          summary: "The gate {{ $labels.instance }} has not backed up its revocation journal for ten minutes. A restore could lose revocations."
           runbook: runbook.md#backups-have-stopped
       - alert: DcannRehearsalFails
-        # The rehearsal runs each week. With abs, a time in the future silences nothing.
+        # The test restore runs each week. With abs, a time in the future silences nothing.
         expr: dcann_rehearsal_success == 0 or abs(time() - dcann_rehearsal_timestamp_seconds) > 8 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "The rehearsal of the {{ $labels.server }}'s restore has failed, or has not run for eight days."
+          summary: "The test restore of the {{ $labels.server }} has failed, or has not run for eight days."
           runbook: runbook.md#backups-have-stopped
       - alert: DcannRehearsalKeyUnchecked
         expr: dcann_rehearsal_key_checked == 0
         labels: {severity: ticket}
         annotations:
-          summary: "The rehearsal of the registry's restore has no trusted key, so it cannot detect a forged backup."
+          summary: "The test restore of the registry has no trusted key, so it cannot detect a forged backup."
           runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
@@ -220,7 +220,7 @@ groups:
         expr: dcann_member_state_differs == 1
         labels: {severity: page}
         annotations:
-          summary: "The state of {{ $labels.member }} is not that of the majority."
+          summary: "The state of {{ $labels.member }} differs from that of the majority."
           runbook: runbook.md#data-that-are-damaged-or-differ
       - alert: DcannBadSignature
         expr: |
@@ -234,26 +234,26 @@ groups:
         expr: increase(dcann_raft_leader_changes_total[1h]) > 3 or increase(dcann_pauses_total[1h]) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} sees leaders change or stand still often."
+          summary: "{{ $labels.instance }} sees frequent leader changes or stalls."
           runbook: runbook.md#a-slow-node
       - alert: DcannStatesCopied
         expr: increase(dcann_raft_states_sent_total[1h]) > 3 or increase(dcann_raft_states_installed_total[1h]) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} sends or takes the whole state over and over."
+          summary: "{{ $labels.instance }} keeps sending or receiving snapshots of the whole state."
           runbook: runbook.md#a-slow-node
       - alert: DcannNodePortCrowded
         expr: rate(dcann_node_strangers_closed_total[5m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Strangers crowd the node port of {{ $labels.instance }}."
+          summary: "The node port of {{ $labels.instance }} has too many unauthenticated connections."
           runbook: runbook.md#too-many-connections
       - alert: DcannLogLinesDropped
         expr: increase(dcann_log_lines_dropped_total[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has dropped lines of its log."
+          summary: "{{ $labels.instance }} has dropped lines of its server log."
           runbook: runbook.md#log-lines-are-dropped
 
   # Nodes: disks and clocks.
@@ -320,7 +320,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "The Raft log of {{ $labels.instance }} is not cut."
+          summary: "The Raft log of {{ $labels.instance }} is not being compacted."
           runbook: runbook.md#a-slow-node
       - alert: DcannClockDoubted
         expr: dcann_clock_doubted == 1
@@ -364,7 +364,7 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "The log of {{ $labels.instance }} does not take up new entries."
+          summary: "The log of {{ $labels.instance }} is not adding new entries to its Merkle tree."
           runbook: runbook.md#the-log-is-not-published
       - alert: DcannWitnessObjects
         expr: dcann_witness_objections > 0
@@ -390,7 +390,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "Nobody vouches for the log of {{ $labels.instance }}."
+          summary: "No witness or auditor is configured for the log of {{ $labels.instance }}."
           runbook: runbook.md#witnesses
       - alert: DcannUnresolvable
         expr: dcann_node_resolvable == 0
@@ -435,7 +435,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Country {{ $labels.country }} gives {{ $labels.instance }} few proved answers."
+          summary: "Country {{ $labels.country }} fails many of the proof requests of {{ $labels.instance }}."
           runbook: runbook.md#a-country-gives-no-proved-answers
       - alert: DcannFollowingStopped
         expr: dcann_resolver_follow_lag_seconds > 60
@@ -510,14 +510,14 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "The application {{ $labels.application }} does not take the webhooks of {{ $labels.instance }}."
+          summary: "The application {{ $labels.application }} does not accept the webhooks of {{ $labels.instance }}."
           runbook: runbook.md#webhooks-wait
       - alert: DcannNewsUnread
         expr: dcann_connector_vaults_failing + dcann_connector_feeds_failing > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot read the news of a vault or a registry."
+          summary: "{{ $labels.instance }} cannot read a vault's grant feed or a registry's event stream."
           runbook: runbook.md#a-connector-cannot-read-news
       - alert: DcannSignInsFail
         expr: >-

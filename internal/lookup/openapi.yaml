@@ -16,7 +16,7 @@ info:
     access to that data by signing a **grant**. The registry never sees the data or the grant.
 
     Two kinds of server offer this API. A **node** belongs to one country's registry and takes writes. A
-    **resolver** supports only lookups and a feed of changes, but covers all countries and verifies each result against the
+    **resolver** supports only lookups and the change feed, but covers all countries and verifies each result against the
     registry's public log.
 
     Reads need no account or API key. To write, sign a JWT and send it to any node. For example, a provider registers
@@ -56,7 +56,7 @@ info:
     Every 429 and 503 response has a `Retry-After` header.
 
     To trace a request, send an `X-Request-Id` header with 1 to 64 characters from `A-Za-z0-9._-`, and the response echoes
-    it. Every 5xx response includes this header, and the same ID appears in the server's log entry for the failure.
+    it. Every 5xx response includes this header, and the same ID appears in the server log's entry for the failure.
 
     Two kinds of request are rejected before they reach the API. These responses are text or HTML, and have no
     `Cache-Control` or CORS headers:
@@ -268,7 +268,7 @@ paths:
         A grant is a JWT whose `kid` header has the form `<passport>#<key ID>`. To check its signature, fetch this set for the
         passport that you expect, and use the key with the same `kid`.
 
-        A valid signature is not enough. Also check the grant's type, issuer, grantee, epoch and lifetime, and
+        A valid signature is not enough. Also check the grant's type, issuer, company (`grantee`), epoch and lifetime, and
         compare its terms with your request. Only the vault knows
         whether a grant was revoked. `docs/reference/jwt.md` in DCANN's source code has complete programs, and lists what a
         signature does not prove.
@@ -415,7 +415,7 @@ paths:
       tags: [reading]
       operationId: getChanges
       x-dcann-resolver: only
-      summary: Find out which records have changed, from the verified feed
+      summary: Find out which records have changed, from the verified change feed
       description: |
         Lists what has changed since a cursor in the countries that the resolver follows (`dcann resolver --follow`). The
         resolver verifies the list against each registry's signed log, so a node cannot leave a change out. If there is nothing
@@ -538,7 +538,7 @@ paths:
     get:
       tags: [reading]
       operationId: followEvents
-      summary: Stream the feed of changes
+      summary: Follow the event stream
       description: |
         Streams every change in the registry in order, and then stays open for new ones. Events are sent as NDJSON, or as
         server-sent events if `Accept` prefers `text/event-stream`. To poll instead, use `GET /v1/events.json`.
@@ -1565,14 +1565,14 @@ paths:
         - name: epoch
           in: query
           description: >-
-            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. A restore can
-            change the content at a path. This parameter stops caches from confusing the old and new content.
+            The timeline number (`epoch`) from your checkpoint's seal. Any value other than the current one or 0 returns 404. A
+            restore can change the content at a path. This parameter stops caches from confusing the old and new content.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
           description: >-
-            Set to `true` to include entries that are sealed but not published yet. An auditor replays these before it
-            cosigns.
+            Set to `true` to include entries that end in a seal but are not published yet. An auditor replays these before
+            it cosigns.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -1641,14 +1641,14 @@ paths:
         - name: epoch
           in: query
           description: >-
-            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. A restore can
-            change the content at a path. This parameter stops caches from confusing the old and new content.
+            The timeline number (`epoch`) from your checkpoint's seal. Any value other than the current one or 0 returns 404. A
+            restore can change the content at a path. This parameter stops caches from confusing the old and new content.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
           description: >-
-            Set to `true` to include entries that are sealed but not published yet. An auditor replays these before it
-            cosigns.
+            Set to `true` to include entries that end in a seal but are not published yet. An auditor replays these before
+            it cosigns.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -2012,8 +2012,8 @@ components:
     Index:
       description: >-
         The index of the last Raft log entry that this node had applied. Pass it as `min_index` to any node to get data that is at
-        least as recent. The part before the dot is the epoch, which changes when the registry is restored. Positions and
-        indexes in the body belong to the same epoch.
+        least as recent. The part before the dot is the timeline number, which changes when the registry is restored.
+        Positions and indexes in the body belong to the same timeline.
       x-dcann-node: always
       schema: {$ref: "#/components/schemas/Index"}
     WrittenIndex:
@@ -2680,9 +2680,9 @@ components:
     Cursor:
       type: string
       description: >-
-        A position in the registry's history, in the form `<epoch>.<number>`. Pass on a cursor from a response unchanged.
-        The epoch changes when the registry is restored. If you omit the epoch, the server assumes the current one.
-        Use `start` for the beginning of the history.
+        A position in the registry's log, in the form `<timeline>.<number>`. Pass on a cursor from a response unchanged.
+        The timeline number changes when the registry is restored. If you omit it, the server assumes the current one.
+        Use `start` for the beginning of the log.
       pattern: "^(([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})|start)$"
     Index:
       type: string
@@ -2705,8 +2705,8 @@ components:
       type: string
       enum: [provider, recipient, attestor]
       description: >-
-        What an organisation does. A `provider` hosts vaults, a `recipient` reads customers' data, and an `attestor` signs
-        claims about a passport's holder.
+        What an organisation does. A `provider` hosts vaults, a `recipient` is a company that reads customers' data, and an
+        `attestor` signs claims about a passport's holder.
     OrganisationStatus:
       type: string
       enum: [pending, active, suspended, revoked]
@@ -2761,7 +2761,7 @@ components:
             A stable code that says why the request failed, such as `no-leader`, `stopping`, `disk-full`, `rate-limit`,
             `creation-limit` or `strand-limit`. With `outcome-unknown`, the write may have been stored: send the same bytes
             again. The list is open, and a missing cause promises nothing. The manual's HTTP reference lists the codes.
-        instance: {type: string, pattern: "^urn:request:", description: Identifies the request in the server's log.}
+        instance: {type: string, pattern: "^urn:request:", description: Identifies the request in the server log.}
         head:
           $ref: "#/components/schemas/OpID"
           description: >-
@@ -2963,7 +2963,7 @@ components:
         uses:
           type: array
           items: {$ref: "#/components/schemas/Use"}
-          description: The data uses that a recipient has declared. `accreditedUses` lists the approved ones.
+          description: The data uses that a company has declared. `accreditedUses` lists the approved ones.
       if: {}
       then: {$ref: "#/components/schemas/SignedRecord"}
     SignedRecord:
@@ -3093,7 +3093,7 @@ components:
           items: {$ref: "#/components/schemas/ProviderEndpoint"}
         uses:
           type: array
-          description: The kinds of data that a recipient wants to request, and its purposes for requesting them.
+          description: The kinds of data that a company wants to request, and its purposes for requesting them.
           maxItems: 32
           items: {$ref: "#/components/schemas/Use"}
     ProviderEndpoint:
@@ -3116,7 +3116,7 @@ components:
           pattern: "^(https://|http://localhost:)[^?#@]+/$"
     Use:
       type: object
-      description: A declaration of which data a recipient wants to request, and why.
+      description: A declaration of which data a company wants to request, and why.
       required: [purpose, class]
       properties:
         purpose:
@@ -3142,12 +3142,12 @@ components:
             frequency:
               type: string
               description: >-
-                How often the recipient may access the data, as `<count>/<period>`, with a count of 1 to 1000. For example,
+                How often the company may access the data, as `<count>/<period>`, with a count of 1 to 1000. For example,
                 `4/P30D` allows 4 accesses in 30 days.
               pattern: "^[1-9][0-9]{0,3}/P[1-9][0-9]{0,4}D$"
             retention:
               $ref: "#/components/schemas/Days"
-              description: How long the recipient may keep data after reading it, such as `P90D`.
+              description: How long the company may keep data after reading it, such as `P90D`.
     Days: {type: string, description: "A duration of 1 to 36500 days, such as `P90D`.", pattern: "^P[1-9][0-9]{0,4}D$"}
     SignedOperation:
       type: string
@@ -3812,7 +3812,7 @@ components:
           format: int64
           minimum: 0
           description: >-
-            Any node that has reached this Raft index has applied the operation. The index belongs to the epoch in the
+            Any node that has reached this Raft index has applied the operation. The index belongs to the timeline in the
             `Dcann-Index` header.
         problem: {$ref: "#/components/schemas/Problem", description: "The error, if the operation failed."}
       if: {properties: {status: {enum: [200, 201]}}}
@@ -3843,7 +3843,7 @@ components:
             - `accepted`, `withdrawn`: a provider accepted or withdrew a strand.
             - `policy`: a new policy came into force.
             - `zone`: the registry started following a new version of the root zone.
-            - `seal`: the log was sealed. Sent only with `seals=true`.
+            - `seal`: a seal was added to the log. Sent only with `seals=true`.
         time: {$ref: "#/components/schemas/Time", description: When the registry recorded the change.}
         subject:
           $ref: "#/components/schemas/Hash"
@@ -3864,7 +3864,7 @@ components:
         statement: {type: string, description: A signed status or policy. See the `SignedStatus` and `SignedPolicy` schemas.}
         zone: {$ref: "#/components/schemas/ZoneVersion", description: "For a `zone` event, the new version of the root zone."}
         root: {$ref: "#/components/schemas/Hash", description: "For a `seal` event, the root hash of the map of all subjects."}
-        epoch: {$ref: "#/components/schemas/Count", description: "For a `seal` event, the log's epoch."}
+        epoch: {$ref: "#/components/schemas/Count", description: "For a `seal` event, the log's timeline number."}
       if: {}
       then:
         oneOf:
@@ -3937,7 +3937,7 @@ components:
               root: {$ref: "#/components/schemas/Hash", description: The root hash of the map of all subjects.}
               epoch:
                 $ref: "#/components/schemas/Count"
-                description: The log's epoch, which equals the number of the registry's timeline (`incarnation.number`).
+                description: The log's timeline number, which equals `incarnation.number`.
     ZoneVersion:
       type: object
       description: A version of the root zone.
@@ -3983,8 +3983,8 @@ components:
             root: {$ref: "#/components/schemas/Bytes32", description: The root hash of the map of all subjects.}
             epoch:
               $ref: "#/components/schemas/Count"
-              description: The log's epoch, which changes when the registry is restored.
-            time: {$ref: "#/components/schemas/Count", description: When the log was sealed.}
+              description: The log's timeline number, which changes when the registry is restored.
+            time: {$ref: "#/components/schemas/Count", description: When the seal was added to the log.}
         policy: {$ref: "#/components/schemas/ProvedHistory", description: The history of the registry's policy.}
         record: {$ref: "#/components/schemas/ProvedHistory", description: The record's history.}
         version:
@@ -4116,7 +4116,7 @@ components:
             number:
               type: integer
               format: int64
-              description: The epoch, which increases with each timeline. It is the first part of a cursor.
+              description: The timeline number, which increases with each timeline. It is the first part of a cursor.
             name: {type: string, pattern: "^[0-9a-f]{32}$", description: A random ID for the timeline.}
             position:
               type: integer

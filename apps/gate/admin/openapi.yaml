@@ -4,10 +4,10 @@ info:
   version: "1"
   description: |
     A gate is the server at a vault provider's endpoint. A passport's **holder** uses it to store files and to deposit
-    **grants**, which are signed permissions. A **company** uses it to read the data that a grant covers. The gate signs a
-    **receipt** for each access, so the holder can see who read what.
+    **grants**, which record the holder's signed consent. A **company** uses the gate to read the data that a grant covers.
+    The gate signs a **receipt** for each access, so the holder can see who read what.
 
-    A holder's files are kept in **places**. A place is the folder behind one strand of the passport.
+    Each strand of a passport has one **folder** for its files. Paths and JSON members call that folder a *place*.
 
     To read a customer's data as a company:
 
@@ -136,9 +136,9 @@ paths:
       - {name: id, in: path, required: true, description: The strand's ID., schema: {type: string}}
     put:
       operationId: putPlace
-      summary: Create or update a place
+      summary: Create or update a folder
       description: |
-        Creates a place, links it to its strand, or performs one step of a move between vaults. The gate chooses the place's
+        Creates a folder, links it to its strand, or performs one step of a move between vaults. The gate chooses the folder's
         path. You can safely repeat the request.
 
         A request can have at most one of `disclosure`, `from`, `to`, `cancel` and `arrived`. See "Moving a strand" in
@@ -154,8 +154,8 @@ paths:
                 invitation:
                   type: string
                   description: An invitation code, if the provider requires one for new customers. A code with folders is refused.
-                disclosure: {type: string, description: The disclosure of the strand that points to this place.}
-                from: {$ref: "#/components/schemas/End", description: Starts a move into this place from the given one.}
+                disclosure: {type: string, description: The disclosure of the strand that points to this folder.}
+                from: {$ref: "#/components/schemas/End", description: Starts a move into this folder from the given one.}
                 room:
                   type: object
                   description: With `from`, the space that the move needs. The request fails if it does not fit in the quota.
@@ -163,15 +163,15 @@ paths:
                     files: {type: integer, description: The number of files.}
                     bytes: {type: integer, format: int64, description: Their total size in bytes.}
                     largest: {type: integer, format: int64, description: The size of the largest file in bytes.}
-                path: {type: string, description: "The place's path. Send it with `to`, `cancel` and `arrived`."}
-                to: {$ref: "#/components/schemas/End", description: Starts a move from this place to the given one.}
-                freeze: {type: boolean, description: "With `to`, makes the place reject writes with the reason `moving`."}
-                cancel: {type: boolean, description: Cancels a move. The place clears `to` and accepts writes again.}
-                arrived: {type: boolean, description: Marks the move from the place's `from` as complete.}
+                path: {type: string, description: "The folder's path. Send it with `to`, `cancel` and `arrived`."}
+                to: {$ref: "#/components/schemas/End", description: Starts a move from this folder to the given one.}
+                freeze: {type: boolean, description: "With `to`, makes the folder reject writes with the reason `moving`."}
+                cancel: {type: boolean, description: Cancels a move. The folder clears `to` and accepts writes again.}
+                arrived: {type: boolean, description: Marks the move from the folder's `from` as complete.}
       responses:
-        "200": {description: The existing place., content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
+        "200": {description: The existing folder., content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
         "201":
-          description: The place was created.
+          description: The folder was created.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Place"}
@@ -182,8 +182,8 @@ paths:
       operationId: deleteCopied
       summary: Delete files that a move has copied
       description: >-
-        A gate with the `by-name` feature deletes exactly these files from its upstream, even if the place is frozen. Any other
-        gate deletes none, because it keeps the files with the deleted place. You can safely repeat the request.
+        A gate with the `by-name` feature deletes exactly these files from its upstream, even if the folder is frozen. Any other
+        gate deletes none, because it keeps the files with the deleted folder. You can safely repeat the request.
       security: [{token: [holder]}]
       requestBody:
         required: true
@@ -195,30 +195,30 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: deletePlace
-      summary: Delete a place
+      summary: Delete a folder
       description: >-
-        Revokes the place's grants, and deletes the place and its files. A gate with an upstream tests that server first, as
+        Revokes the folder's grants, and deletes the folder and its files. A gate with an upstream tests that server first, as
         it does before a move. It responds with `testing` until the test has ended, and with `unsafe-storage` if it must keep
-        the place. With `files-remain`, the place is deleted, but the upstream may still have its files. A repetition then
+        the folder. With `files-remain`, the folder is deleted, but the upstream may still have its files. A repetition then
         succeeds.
       security: [{token: [holder]}]
       parameters:
-        - {name: path, in: query, required: true, description: The place's path., schema: {type: string}}
+        - {name: path, in: query, required: true, description: The folder's path., schema: {type: string}}
         - name: copied
           in: query
           description: >-
             Send it at the end of a move. A gate with the `by-name` feature then deletes no file. With `all`, it responds with
-            `precondition` if the place still lists one.
+            `precondition` if the folder still lists one.
           schema: {type: string, enum: [all, some]}
       responses:
-        "204": {description: The place was deleted.}
+        "204": {description: The folder was deleted.}
         default: {$ref: "#/components/responses/Problem"}
   /dcann/invitation:
     post:
       operationId: redeemInvitation
       summary: Redeem an invitation with folders
       description: >-
-        Gives the holder a place for each existing folder that the invitation carries. The same holder can safely repeat the
+        Gives the holder each existing folder that the invitation carries. The same holder can safely repeat the
         request. See "An invitation with folders" in `FORMAT.md`.
       security: [{token: [holder]}]
       requestBody:
@@ -230,10 +230,10 @@ paths:
               required: [invitation]
               properties:
                 invitation: {type: string, description: "The whole code, `SECRET@PROVIDER`."}
-                taken: {type: array, items: {type: string}, description: "The IDs that the passport uses, which no new place gets."}
+                taken: {type: array, items: {type: string}, description: "The IDs that the passport uses, which no new folder gets."}
       responses:
         "200":
-          description: The holder's places in the invitation's folders.
+          description: The invitation's folders, which belong to the holder.
           content:
             application/json:
               schema:
@@ -242,25 +242,25 @@ paths:
                 properties:
                   places:
                     type: array
-                    description: One place for each folder.
+                    description: One entry for each folder.
                     items:
                       type: object
                       required: [id, path, class]
                       properties:
                         id: {type: string, description: The ID for its strand.}
-                        path: {type: string, description: The place's path.}
+                        path: {type: string, description: The folder's path.}
                         class: {type: array, items: {type: string}, description: The data classes that the provider names for its files.}
         default: {$ref: "#/components/responses/Problem"}
   /dcann/holder:
     get:
       operationId: holder
-      summary: List the holder's places and grants
-      description: Returns all of the holder's places, and one page of the holder's grants.
+      summary: List the holder's folders and grants
+      description: Returns all of the holder's folders, and one page of the holder's grants.
       security: [{token: [holder]}]
       parameters: [{$ref: "#/components/parameters/after"}]
       responses:
         "200":
-          description: The places and grants.
+          description: The folders and grants.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Holder"}
@@ -343,10 +343,10 @@ paths:
       operationId: news
       summary: List a company's new receipts and changed grants
       description: |
-        Returns a page of the company's receipts, and the grants whose data has changed. It requires the `news` feature, and
-        does not count as an access.
+        Returns a page of the grant feed: the company's receipts, and the grants whose data has changed. It requires the `news`
+        feature, and does not count as an access.
 
-        A gate with the `notices` feature tells you when there is news, by posting `{"provider":"<DID>"}` to
+        A gate with the `notices` feature tells you when the feed has new entries, by posting `{"provider":"<DID>"}` to
         `/.well-known/dcann-notices` on your accredited domain.
       security: [{token: [grantee]}]
       parameters:
@@ -359,7 +359,7 @@ paths:
           schema: {type: string, enum: [short]}
       responses:
         "200":
-          description: A page of news, oldest first.
+          description: A page of the grant feed, oldest first.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/News"}
@@ -369,7 +369,7 @@ paths:
   /dcann/deleted:
     get:
       operationId: deleted
-      summary: List deleted files and places
+      summary: List deleted files and folders
       description: Returns a page of the deleted or overwritten items that can still be restored.
       security: [{token: [holder]}]
       parameters: [{$ref: "#/components/parameters/after"}]
@@ -383,7 +383,7 @@ paths:
       operationId: getDeleted
       summary: Download a deleted file
       description: >-
-        Returns the content of a deleted file, even if its place was deleted too. It requires the `moves` and `deleted`
+        Returns the content of a deleted file, even if its folder was deleted too. It requires the `moves` and `deleted`
         features.
       security: [{token: [holder]}]
       parameters: [{name: id, in: path, required: true, description: The ID of the deleted item., schema: {type: string}}]
@@ -392,7 +392,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: undelete
-      summary: Restore a deleted file or place
+      summary: Restore a deleted file or folder
       security: [{token: [holder]}]
       parameters: [{name: id, in: path, required: true, description: The ID of the deleted item., schema: {type: string}}]
       responses:
@@ -409,7 +409,7 @@ paths:
     get:
       operationId: ready
       summary: Check that the gate is ready
-      description: To see why a gate is not ready, send the request to its `--monitor` address or to the operator's socket.
+      description: To see why a gate is not ready, send the request to its `--monitor` address or to the admin socket.
       security: []
       parameters:
         - {name: format, in: query, description: Set to `json` to receive a JSON response., schema: {type: string}}
@@ -428,7 +428,7 @@ paths:
       - name: folder
         in: path
         required: true
-        description: The path of a place, optionally followed by a subfolder. You do not need to percent-encode the slashes.
+        description: The path of a folder, optionally followed by a subfolder. You do not need to percent-encode the slashes.
         schema: {type: string}
     get:
       operationId: list
@@ -457,7 +457,7 @@ paths:
       operationId: append
       summary: Append a file
       description: |
-        Adds a file to a place. The grant must include the `append` action. The gate chooses the file's name. If you pass
+        Adds a file to a folder. The grant must include the `append` action. The gate chooses the file's name. If you pass
         `shape` and `month`, the name is `SHAPE/MONTH.added-RANDOM.ndjson`.
 
         If the grant has `shapes`, both parameters are required. You can then append only those shapes, and only from the
@@ -481,7 +481,7 @@ paths:
       - name: file
         in: path
         required: true
-        description: The path of a place, followed by a slash and the file's name. You do not need to percent-encode the slashes.
+        description: The path of a folder, followed by a slash and the file's name. You do not need to percent-encode the slashes.
         schema: {type: string}
     get:
       operationId: read
@@ -532,7 +532,7 @@ components:
         clientCredentials:
           tokenUrl: dcann/token
           scopes:
-            holder: Manage a passport's places, files, grants and receipts
+            holder: Manage a passport's folders, files, grants and receipts
             grantee: Read a company's receipts, and give up its grants
             "grant:<name>": Access the data that the named grant covers
   parameters:
@@ -688,42 +688,42 @@ components:
       required: [id, path, state]
       properties:
         id: {type: string, description: The strand's ID.}
-        path: {type: string, description: "The place's path, relative to the issuer."}
+        path: {type: string, description: "The folder's path, relative to the issuer."}
         state:
           type: string
           enum: [waiting, ready, unknown]
           description: >-
-            `ready` while the passport's verified record lists one of this place's disclosures, and `waiting` otherwise. It is
+            `ready` while the passport's verified record lists one of this folder's disclosures, and `waiting` otherwise. It is
             `unknown` if the gate cannot verify the record right now.
-        disclosure: {type: string, description: The disclosure of the strand that points to this place.}
-        from: {$ref: "#/components/schemas/End", description: The source of a move into this place.}
+        disclosure: {type: string, description: The disclosure of the strand that points to this folder.}
+        from: {$ref: "#/components/schemas/End", description: The source of a move into this folder.}
         arrived: {type: boolean, description: Whether the move from `from` is complete.}
-        to: {$ref: "#/components/schemas/End", description: The destination of a move out of this place.}
-        frozen: {type: boolean, description: Whether the place rejects writes because it is being moved.}
+        to: {$ref: "#/components/schemas/End", description: The destination of a move out of this folder.}
+        frozen: {type: boolean, description: Whether the folder rejects writes because it is being moved.}
         used:
           type: boolean
           description: >-
-            Whether the place has been in use, because it was once ready, the provider has mapped it, or another move has
+            Whether the folder has been in use, because it was once ready, the provider has mapped it, or another move has
             filled it.
     CopiedFiles:
       type: object
-      description: Files of a place that a move has copied.
+      description: Files of a folder that a move has copied.
       required: [path, names]
       properties:
-        path: {type: string, description: The place's path.}
+        path: {type: string, description: The folder's path.}
         names: {type: array, maxItems: 20, items: {type: string}, description: "The files' exact names, such as `2026/march.json`."}
     End:
       type: object
-      description: The place at the other end of a move.
+      description: The folder at the other end of a move.
       required: [provider, path]
       properties:
-        provider: {$ref: "#/components/schemas/ID", description: The provider that hosts that place.}
-        path: {type: string, description: The path of that place.}
+        provider: {$ref: "#/components/schemas/ID", description: The provider that hosts that folder.}
+        path: {type: string, description: The path of that folder.}
     Holder:
       type: object
       required: [places, grants]
       properties:
-        places: {type: array, items: {$ref: "#/components/schemas/Place"}, description: All of the holder's places.}
+        places: {type: array, items: {$ref: "#/components/schemas/Place"}, description: All of the holder's folders.}
         grants:
           type: array
           description: A page of the holder's grants.
@@ -836,9 +836,9 @@ components:
             required: [id, place, path, size, deleted, until]
             properties:
               id: {type: string, description: The ID for downloading or restoring this item.}
-              place: {type: string, description: The place's ID.}
-              path: {type: string, description: The place's path.}
-              name: {type: string, description: The file's name. Absent if the item is a whole place.}
+              place: {type: string, description: The folder's ID.}
+              path: {type: string, description: The folder's path.}
+              name: {type: string, description: The file's name. Absent if the item is a whole folder.}
               size: {type: integer, format: int64, description: The size in bytes.}
               sha256:
                 type: string
@@ -1001,10 +1001,10 @@ components:
           "reason": "revoked"
         }
     NewPlace:
-      summary: A new place
+      summary: A new folder
       value: {"id": "music", "path": "s/7anf4757ddk5yyhmuoxigujadl", "state": "waiting"}
     PlacesAndGrants:
-      summary: One place and its grants
+      summary: One folder and its grants
       value:
         {
           "places": [

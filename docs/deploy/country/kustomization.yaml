@@ -7,4 +7,4 @@ images:
 secretGenerator:
   - name: backups
     envs: [backups.env]
-    options: {disableNameSuffixHash: true} # a rehearsal finds it by this name
+    options: {disableNameSuffixHash: true} # a test restore finds it by this name

@@ -31,7 +31,7 @@ spec:
           args: [gate]
           env: &env
             - {name: DCANN_CONFIG, value: /etc/dcann/gate.yaml}
-            - {name: STATE_DIRECTORY, value: /var/lib/dcann-revocations} # for the marker that keeps it from starting as a new gate
+            - {name: STATE_DIRECTORY, value: /var/lib/dcann-revocations} # for the marker file that keeps it from starting as a new gate
             - {name: DCANN_TRUSTED_PROXIES, value: 10.0.0.0/8} # where the pods of your ingress controller are
           ports:
             - {name: http, containerPort: 7430}
