@@ -2,8 +2,8 @@
 // made of.
 import { Host } from './model/host.js'
 import { Problem } from './model/problem.js'
-import { routes, tabs } from './routes.js'
-import { drawFrame, mountFrame } from './ui/frame.js'
+import { routes } from './routes.js'
+import { drawFrame, mountFrame, tabs } from './ui/frame.js'
 import { notice, page } from './ui/parts.js'
 import { errorPage, hasPendingRequest, show, start } from './ui/router.js'
 import { t, useLanguage } from './ui/text.js'

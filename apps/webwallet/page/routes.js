@@ -1,19 +1,6 @@
 // The table of routes: which screen each URL fragment shows. A screen's module is loaded when it is first shown.
 
-/** @import { IconName } from './ui/icons.js' */
 /** @import { Route } from './ui/router.js' */
-
-/**
- * The navigation. The first tab is the home screen.
- * @type {{ name: string, icon: IconName }[]}
- */
-export const tabs = [
-  { name: 'data', icon: 'folder' },
-  { name: 'permissions', icon: 'key' },
-  { name: 'looked', icon: 'eye' },
-  { name: 'benefits', icon: 'star' },
-  { name: 'safety', icon: 'shield' },
-]
 
 /**
  * A route without a tab has no navigation, so that nothing distracts from it.

@@ -1,5 +1,4 @@
 // What is around every screen: name, navigation, warnings, language.
-import { tabs } from '../routes.js'
 import { isBusy } from './actions.js'
 import { toasts } from './dialog.js'
 import { h, replace } from './dom.js'
@@ -10,8 +9,21 @@ import { language, languages, t, useLanguage } from './text.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Children } from './dom.js' */
+/** @import { IconName } from './icons.js' */
 /** @import { Tone } from './parts.js' */
 /** @import { Route } from './router.js' */
+
+/**
+ * The navigation. The first tab is the home screen.
+ * @type {{ name: string, icon: IconName }[]}
+ */
+export const tabs = [
+  { name: 'data', icon: 'folder' },
+  { name: 'permissions', icon: 'key' },
+  { name: 'looked', icon: 'eye' },
+  { name: 'benefits', icon: 'star' },
+  { name: 'safety', icon: 'shield' },
+]
 
 const header = h('header', { class: 'top' })
 const banners = h('aside', { class: 'banners', 'aria-live': 'polite' })
