@@ -189,10 +189,10 @@ func TestBudgetsTable(t *testing.T) {
 		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", httpservice.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
 			httpservice.MaxConnections, httpservice.MaxConnectionsAddress, httpservice.MaxConnectionsAddress*wire.SiteShares),
-		fmt.Sprintf("requests at a time on one connection of HTTP/2 | %d | –", httpservice.MaxStreamsConnection),
-		fmt.Sprintf("what a connection of HTTP/2 keeps in memory for reading | one frame of %d KiB | –", httpservice.MaxFrame>>10),
-		fmt.Sprintf("what the system holds of an answer that the client does not read | %d KiB, on Linux | –", httpservice.MostUnsent>>10),
-		fmt.Sprintf("connections to the node port that have not shown a member's certificate | %d, each for %.0f s; half of them are reserved for members' addresses |",
+		fmt.Sprintf("concurrent requests per HTTP/2 connection | %d | –", httpservice.MaxStreamsConnection),
+		fmt.Sprintf("read buffer per HTTP/2 connection | one frame of %d KiB | –", httpservice.MaxFrame>>10),
+		fmt.Sprintf("unsent response data in the kernel | %d KiB, on Linux | –", httpservice.MostUnsent>>10),
+		fmt.Sprintf("unauthenticated connections to the node port | %d, each for %.0f s; half of them are reserved for members' addresses |",
 			peer.DefaultMaxHandshakes, peer.DefaultHandshakeTimeout.Seconds()),
 	} {
 		if !strings.HasPrefix(rows[i], "| "+want) {

@@ -35,7 +35,7 @@ func TestManualStatesLogQueueSize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20)
+	row := fmt.Sprintf("\n| queued server log lines | %d MiB | – |", maxQueuedLog>>20)
 	if !strings.Contains(string(text), row) {
 		t.Errorf("docs/reference/limits.md does not say %q", row)
 	}

@@ -38,7 +38,7 @@ func newVersionCommand(s *program.Session) *cobra.Command {
 		Long: `Prints the build version, the release number and the Go version. The build version is a tag, or ends
 with the commit's time and hash.
 
-CHANGELOG.md lists each release's number, date and commit. A build between releases prints the next
+docs/reference/older-data.md says how to find each release's commit. A build between releases prints the next
 release's number.`,
 		Example: `  dcann version
   dcann version -o json`,
