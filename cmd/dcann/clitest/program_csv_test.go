@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Texts that hide formulas. The registry allows no tab or line break in a name.
+// Test inputs with embedded spreadsheet formulas. formulaName has no tab or line break, which the registry forbids in a name.
 const (
 	formulaName     = "=2+2;=2+2; @2+2;"
 	formulaText     = formulaName + "\t+2+2\n-2+2"
@@ -45,7 +45,7 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 		}
 	}
 
-	// Fail if the product has a writer of CSV that was not tried above.
+	// Fail if a command or page that writes CSV was not tested above.
 	for _, writer := range slices.Concat(csvCommands(), csvPages(t)) {
 		if !slices.Contains(tried, writer) {
 			t.Errorf("%s writes CSV: add its output to this test", writer)
@@ -53,7 +53,7 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 	}
 }
 
-// csvOutputs has a CSV text for each command, and for each source file that serves one.
+// csvOutputs maps a command, or a source file that serves CSV, to its CSV output.
 type csvOutputs map[string]string
 
 // requireNoFormula fails if a spreadsheet would evaluate a cell of text, whichever separator it uses.
@@ -79,8 +79,8 @@ func csvCommands() (names []string) {
 	return names
 }
 
-// csvPages returns the source files that serve CSV. It leaves out those of the browser wallet that write with csvLine, whose
-// output apps/webwallet/test/csv.mjs splits.
+// csvPages returns the source files that serve CSV. It skips the browser wallet's files that use csvLine, because
+// apps/webwallet/test/csv.mjs tests that function.
 func csvPages(t *testing.T) (names []string) {
 	writes := map[string]*regexp.Regexp{
 		".go": regexp.MustCompile(`"text/csv;|Content-Type", "text/csv`),
@@ -90,7 +90,7 @@ func csvPages(t *testing.T) (names []string) {
 
 	source := os.DirFS("../../..")
 	visit := func(name string, _ fs.DirEntry, err error) error {
-		if path.Base(name) == "node_modules" { // other suites install them
+		if path.Base(name) == "node_modules" { // installed by other test suites
 			return fs.SkipDir
 		}
 		pattern := writes[path.Ext(name)]
@@ -138,7 +138,7 @@ func deploymentCSV(t *testing.T) csvOutputs {
 	write(d.orgAdmin, "strand accept", append(strands, "--any-path")...)
 	write(d.orgAdmin, "strand withdraw", append(strands, "--yes")...)
 
-	// Of the active organisations, only this one has a domain for "org recheck" to ask.
+	// "org recheck" queries the domain of each active organisation. The new shop will be the only active one that has a domain.
 	domain := localDomain(t, http.NotFound)
 	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
 	d.orgAdmin.mustRun("org", "status", "--yes", "--accreditation-key", d.accreditation, "--status", "suspended", string(d.shop.ID))

@@ -27,9 +27,10 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// Strands and records are copied, encoded and compared by hand in many places, and the compiler checks none of them. This test
-// fills every field, and passes the result through a real node, resolver and client. Each failure names the functions that may
-// have forgotten the field. If a rule refuses the value that a new field gets, add two valid ones to its fieldValues below.
+// Many functions copy, encode or compare strands and records field by field, and the compiler does not notice a missing field.
+// This test fills every field, and passes the result through a real node, resolver and client. Each failure names the functions
+// that may have missed the field. If validation rejects the value generated for a new field, add two valid values to fieldValues
+// below.
 func TestNoFieldIsForgotten(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newFieldTest(t)
@@ -69,7 +70,7 @@ func (f *fieldTest) recordValues(kind registry.RecordKind) fieldValues {
 func (f *fieldTest) passportValues(strand registry.Digest) fieldValues {
 	values := f.recordValues(registry.Passport)
 	values[".Keys.Use"] = []any{[]registry.Use{registry.UseGrant}, []registry.Use{registry.UseAuth}}
-	slices.Reverse(values[".Keys.Retired"]) // the DID document shows the uses only of a key that is not retired
+	slices.Reverse(values[".Keys.Retired"]) // the DID document omits the uses of a retired key
 	values[".Strands"] = []any{[]registry.Digest{strand}, []registry.Digest{registry.NewDecoy()}}
 	for _, field := range []string{".Name", ".LEI", ".Jurisdiction", ".Roles", ".Domain", ".Endpoints", ".Uses"} {
 		values[field] = otherKind
@@ -105,7 +106,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 	expectFields(t, "registry/payload.go", *inv.History.InForce(), want)
 	expectFields(t, "resolver.Result.Content", *f.resolve(id).Content(), want)
 
-	// A node renders the keys of its rows, and a resolver those of the signed record.
+	// A node builds the DID document from its database rows, and a resolver from the signed record. The results must be equal.
 	if stored, signed := f.document(f.node, id), f.document(f.resolverServer, id); !reflect.DeepEqual(stored, signed) {
 		t.Errorf("keyRow in node/state: the node's DID document is %v: expected %v", stored, signed)
 	}
@@ -129,7 +130,8 @@ func (f *fieldTest) checkOrganisation(id registry.ID, record filledValue[registr
 	expectFields(t, "resolver.cloneUses", use, want.Uses[0])
 	expectUnshared(t, "resolver.cloneUses", use, f.resolve(id).AccreditedUses[0])
 
-	// An accreditation rests on every field but those that the organisation may change by itself.
+	// A change to any field invalidates the accreditation, except for the fields listed last, which the organisation may change
+	// freely.
 	record.expectNoticed(t, "registry.Record.SameIdentity or Purpose.Equal", func(r registry.Record) bool {
 		return !r.SameIdentity(&want) || !r.Uses[0].Equal(want.Uses[0])
 	}, ".Rotation", ".Keys", ".Endpoints")
@@ -145,7 +147,7 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 	expectFields(t, "resolver.resultOf", f.resolve(id).Strands[0], d.Strand)
 	expectFields(t, "viewOf in resolver/server, or lookup.appendStrand", f.record(f.resolverServer, id).Strands[0], d.Strand)
 
-	// Concurrent callers get copies of one answer.
+	// Concurrent callers share one lookup, but each must get a deep copy of the result.
 	uncached := resolver.New(f.trust, resolver.Options{})
 	defer uncached.Close()
 	var results [2]*resolver.Result
@@ -176,9 +178,9 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 	facts := recorddiff.Of(withStrand(answer, strand.value))
 	strand.expectNoticed(t, "recorddiff.Of", func(s registry.Strand) bool {
 		return !maps.Equal(recorddiff.Of(withStrand(answer, s)), facts)
-	}, ".Visibility") // it sees only public strands
+	}, ".Visibility") // recorddiff sees only public strands
 
-	// The registry's answer to the holder contradicts the disclosure in one field.
+	// The client must reject a response in which any one strand field differs from the disclosure.
 	d := f.disclose(strand.value)
 	answer.Strands[0].Disclosure = d.Text
 	answer.Strands[0].Digest = d.Digest
@@ -199,8 +201,8 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 type fieldTest struct {
 	*person
 	country              registry.Country
-	accreditation        string         // the key's file
-	key                  jws.PrivateKey // owns all records
+	accreditation        string         // path of the accreditation key
+	key                  jws.PrivateKey // rotation key of all records
 	trust                resolver.Trust
 	resolver             *resolver.Resolver
 	node, resolverServer *client.Client
@@ -248,7 +250,7 @@ func (f *fieldTest) disclose(s registry.Strand) registry.Disclosure {
 	return d
 }
 
-// sign signs the creation of a record. An organisation is created in its jurisdiction.
+// sign returns a signed operation that creates r. An organisation is created in the country of its jurisdiction.
 func (f *fieldTest) sign(r registry.Record, strands ...registry.Disclosure) *registry.Operation {
 	d := wallet.Create(cmp.Or(r.Jurisdiction, f.country), &r)
 	d.Disclosures = strands

@@ -34,20 +34,20 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
-// neverRead has the flags that the walk finds only in branches for other kinds of server, or for dcann config check. Its keys are
-// the names of commands.
+// neverRead lists, by command name, flags that the call graph reaches but the command never reads. They occur only in branches
+// for other kinds of server, or for dcann config check.
 var neverRead = map[string][]string{
 	"dcann serve":        {"ca", "insecure", "proxy-all", "proxy-by-name"},
 	"dcann country pack": {"ca", "insecure", "proxy-all", "proxy-by-name", "timeout"},
 	"systemd-unit":       {"passphrase-file", "retry", "timeout"},
 }
 
-// stillAccepted has the flags that an earlier release's manual lists for a command, although its code no longer reads them.
+// stillAccepted lists flags that a command accepts without reading them, because an earlier release's manual documents them.
 var stillAccepted = map[string][]string{"dcann demo": {"passphrase-file", "wallet"}}
 
-// TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds
-// a static call graph, walks it from each command, and compares the result with cli/help/flags.txt. A command that
-// declares that it asks must reach a prompt.
+// TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds a static
+// call graph, walks it from each command, and compares the result with cli/help/flags.txt. It also checks that each command whose
+// effect annotation allows a prompt can reach one.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
 	if len(flagOfField) != len(program.SharedFlags()) {
@@ -107,7 +107,7 @@ type references struct {
 // declaration is a function, a method or a variable of the command line's packages.
 type declaration struct {
 	references
-	arguments references     // that its callers pass to it
+	arguments references     // the arguments that callers pass to it
 	wrappers  []types.Object // the functions that its result is passed to
 }
 
@@ -128,7 +128,8 @@ func (g callGraph) named(objects []types.Object) (all []*declaration) {
 	return all
 }
 
-// describing returns the declarations that contain the summary of c as a string literal, or else a prefix of it.
+// describing returns the declarations that contain c.Short as a string literal. If there are none, it returns those that contain
+// a prefix of c.Short.
 func (g callGraph) describing(c *cobra.Command) []*declaration {
 	var whole, begun []*declaration
 	begins := func(text string) bool {
@@ -163,8 +164,9 @@ func (g callGraph) declaring(f any) (found []*declaration) {
 	return found
 }
 
-// flagsRead returns the flags that the code reachable from roots reads. A call through an interface reaches the
-// methods of that name of all types that this code names. Every command reads --output, for its errors.
+// flagsRead returns the global flags that are read by code reachable from roots. An interface call is assumed to reach the method
+// of the same name on every type that the reachable code mentions. The result always includes --output, which sets the format of
+// errors.
 func (g callGraph) flagsRead(roots []*declaration) []string {
 	flags := []string{"output"}
 	seen := map[*declaration]bool{}
@@ -209,7 +211,7 @@ func (g callGraph) flagsRead(roots []*declaration) []string {
 	return slices.Compact(flags)
 }
 
-// sourceFirst imports the command line's packages as they were checked, and all others as they were compiled.
+// sourceFirst is a types.Importer that prefers packages already type-checked from source, and falls back to compiled export data.
 type sourceFirst struct {
 	checked  map[string]*types.Package
 	compiled types.Importer
@@ -226,7 +228,7 @@ func (i sourceFirst) Import(path string) (*types.Package, error) {
 var seesSession = regexp.MustCompile(`/dcann/(cmd/dcann|apps/gate/gatebackups|` +
 	`internal/backups|internal/keyring|node/provision|node/restore)(/|$)`)
 
-// loadCallGraph type-checks those packages from source.
+// loadCallGraph type-checks the packages that seesSession matches from source, and returns their call graph.
 func loadCallGraph(t *testing.T) callGraph {
 	t.Helper()
 	list := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Imports,Export", "../internal/root")
@@ -240,7 +242,7 @@ func loadCallGraph(t *testing.T) callGraph {
 	exports := map[string]string{}
 	imports := sourceFirst{map[string]*types.Package{},
 		importer.ForCompiler(positions, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
-	for packages := json.NewDecoder(strings.NewReader(listed)); packages.More(); { // each follows its imports
+	for packages := json.NewDecoder(strings.NewReader(listed)); packages.More(); { // in dependency order
 		var p struct {
 			ImportPath, Dir, Export string
 			GoFiles, Imports        []string
@@ -250,7 +252,8 @@ func loadCallGraph(t *testing.T) callGraph {
 		}
 		exports[p.ImportPath] = p.Export
 
-		// Export data would bring a second copy of the types of a package that was checked from source.
+		// A package that imports a source-checked package must be checked from source too. Its export data would duplicate the
+		// imported types.
 		importsSource := slices.ContainsFunc(p.Imports, func(path string) bool { return imports.checked[path] != nil })
 		if !seesSession.MatchString(p.ImportPath) && !importsSource {
 			continue
@@ -307,7 +310,7 @@ func (g callGraph) addFile(file *ast.File, info *types.Info, positions *token.Fi
 	})
 }
 
-// addCalls notes what the calls in n pass to a function, and which functions they pass its result to.
+// addCalls records, for each function called in n, its arguments and the functions that receive its result.
 func (g callGraph) addCalls(n ast.Node, info *types.Info) {
 	ast.PreorderStack(n, nil, func(n ast.Node, around []ast.Node) bool {
 		call, ok := n.(*ast.CallExpr)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// workingCommands returns the commands that do more than group others, by their names without "dcann".
+// workingCommands returns all commands except those that only group subcommands, keyed by command path without "dcann".
 func workingCommands() map[string]*cobra.Command {
 	found := map[string]*cobra.Command{}
 	for _, c := range documentedCommands()[1:] {
@@ -64,15 +64,15 @@ func TestFlagWithoutEffectIsRefused(t *testing.T) {
 	})
 }
 
-// The packaged units pass these flags before $OPTIONS.
+// The packaged systemd units pass these flags before $OPTIONS, so the commands must accept them twice.
 func TestOptionsOverrideTheFlagsOfUnits(t *testing.T) {
 	t.Parallel()
 	backup := []string{"config", "default-dir", "keep", "retry"}
-	rehearsal := []string{"config", "identity", "rehearse", "unattended", "metrics-file"}
+	testRestore := []string{"config", "identity", "rehearse", "unattended", "metrics-file"}
 	commands := workingCommands()
 	for name, flags := range map[string][]string{
 		"backup": append(slices.Clip(backup), "changes"), "gate backup": append(slices.Clip(backup), "journal"), "connector backup": backup,
-		"restore": rehearsal, "gate restore": rehearsal, "connector restore": rehearsal,
+		"restore": testRestore, "gate restore": testRestore, "connector restore": testRestore,
 		"audit": {"data"}, "witness": {"data"}, "zone keep": {"data", "dir"},
 	} {
 		c := commands[name]
@@ -89,7 +89,7 @@ func TestOptionsOverrideTheFlagsOfUnits(t *testing.T) {
 	}
 }
 
-// A backup service passes OPTIONS, and then its server's own variable.
+// A backup's systemd service passes $OPTIONS and then a variable specific to its server. Both may set the same flag.
 func TestOneVariableOfBackupServiceOverridesTheOther(t *testing.T) {
 	t.Parallel()
 	commands := workingCommands()

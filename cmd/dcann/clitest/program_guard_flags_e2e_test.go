@@ -19,13 +19,13 @@ import (
 	"github.com/dcann/dcann/internal/httpservice"
 )
 
-// guardFixture has a user with the records and files that guardLines name.
+// guardFixture provides a user with the records and files that the command lines in guardLines refer to.
 type guardFixture struct {
 	*proxyFixture
 	user *person
 }
 
-// variable makes what $name stands for. It leaves $server and $admin to the test.
+// variable creates the record or file that $name refers to, and returns its ID or path. $server and $admin stay unexpanded.
 func (f guardFixture) variable(name string) string {
 	p := f.user
 	switch name {
@@ -82,7 +82,7 @@ func (f guardFixture) expand(line string) []string {
 	return words
 }
 
-// callingServer returns a command line that calls another server: one at a TCP address, or for an operator at a socket.
+// callingServer redirects a command line to another server: to socket if it has --admin, and otherwise to the TCP address.
 func callingServer(args []string, address, socket string) []string {
 	if slices.Contains(args, "--admin") {
 		return withFlag(args, "--admin", "unix:"+socket)
@@ -93,7 +93,7 @@ func callingServer(args []string, address, socket string) []string {
 	return withFlag(args, "--registry", "http://"+address)
 }
 
-// listenSilently takes connections, and never answers.
+// listenSilently accepts connections and never responds.
 func listenSilently(t *testing.T, network, address string) {
 	l, err := httpservice.Listen(new(net.ListenConfig), t.Context(), network, address)
 	if err != nil {
@@ -111,7 +111,7 @@ func listenSilently(t *testing.T, network, address string) {
 	}()
 }
 
-// blamesTrust matches the messages about a trust file of another registry.
+// blamesTrust matches the errors that report a trust file from another registry.
 var blamesTrust = regexp.MustCompile(`trust file|trusted key|foreign\.txt`)
 
 func TestEveryCommandObeysTrustTimeoutAndRetry(t *testing.T) {
@@ -122,7 +122,7 @@ func TestEveryCommandObeysTrustTimeoutAndRetry(t *testing.T) {
 				f.user = newPerson(t, f.address, "safe", "next")
 				if line := guardLines[name]; line != "" {
 					f.checkGuards(c, f.user.action(f.expand(line)...))
-				} else if prepare := guardAction(name); prepare != nil { // TestEveryCommandWithGuardFlagHasCase reports the others
+				} else if prepare := guardAction(name); prepare != nil { // another test reports missing cases
 					f.checkGuards(c, prepare(f.proxyFixture))
 				}
 			})
@@ -144,12 +144,12 @@ func (f guardFixture) checkGuards(c *cobra.Command, a action) {
 	if listsFlag(c, "trust") {
 		other, _ := devNode(t)
 		foreign := f.user.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
-		journal := f.orgAdmin.runLine("watch --until-now")
+		logBefore := f.orgAdmin.runLine("watch --until-now")
 		code, output, _ := run(withFlag(args, "--trust", foreign))
 		if code == program.ExitOK || !blamesTrust.MatchString(output) {
 			t.Errorf("with a foreign trust file: exit code %d: %s", code, output)
 		}
-		if f.orgAdmin.runLine("watch --until-now") != journal {
+		if f.orgAdmin.runLine("watch --until-now") != logBefore {
 			t.Errorf("with a foreign trust file, it has written to the registry: %s", output)
 		}
 		args = withFlag(args, "--trust", f.trust)
@@ -165,7 +165,7 @@ func (f guardFixture) checkGuards(c *cobra.Command, a action) {
 		}
 	}
 
-	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // it counts the failures
+	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // counts failed requests
 	if listsFlag(c, "retry") && !isBenchmark {
 		code, output, took := run(withFlag(callingServer(args, freeAddress(t), filepath.Join(f.sockets, "none")), "--retry", "40s"))
 		if code != program.ExitUnavailable || took < 30*time.Second {

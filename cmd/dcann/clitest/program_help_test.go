@@ -22,7 +22,7 @@ func helpOf(t *testing.T, args ...string) string {
 	return stdout.String()
 }
 
-// The last group of the help takes the commands without an audience. Only the four general ones may be there.
+// The help puts commands that are assigned to no audience in its last group. Only the four general commands may end up there.
 func TestEveryCommandHasAnAudience(t *testing.T) {
 	t.Parallel()
 	groups := help.Groups(documentedCommands()[0])
@@ -50,7 +50,7 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	_, groups, _ := strings.Cut(text, "\nCommands for ")
 	groups, _, _ = strings.Cut(groups, "\nFlags:")
 	for _, c := range documentedCommands()[0].Commands() {
-		// A command has either a line of its own, or a place in a comma-separated list.
+		// The help lists a command either on its own line or in a comma-separated list.
 		listed := regexp.MustCompile(`(?m)^  ` + c.Name() + ` |^  (also: )?([a-z-]+, )*` + c.Name() + `(,|$)`)
 		if n := len(listed.FindAllString(groups, -1)); n != 1 && c.IsAvailableCommand() {
 			t.Errorf("dcann --help lists %s %d times: expected once", c.Name(), n)
@@ -58,8 +58,8 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	}
 }
 
-// TestHelpShowsFirstStepsForEachAudience checks that dcann --help leads each audience to a page that has the commands of
-// its first job in order, and only commands and flags that exist.
+// TestHelpShowsFirstStepsForEachAudience checks that dcann --help points each audience to its own help page. That page must list
+// the first steps in order, and mention only commands and flags that exist.
 func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// BenchmarkResolveList resolves b.N rows of 1,000 passports: -benchtime 1000000x. The reference is a hundredth of the rows.
+// BenchmarkResolveList resolves a list of b.N rows with 1,000 distinct passports. Run it with -benchtime 1000000x. The memory
+// baseline is a list with 1% of the rows.
 func BenchmarkResolveList(b *testing.B) {
 	for _, how := range []string{"believed", "verified"} {
 		b.Run(how, func(b *testing.B) {
@@ -32,8 +33,8 @@ func BenchmarkResolveList(b *testing.B) {
 	}
 }
 
-// BenchmarkAcceptList accepts b.N strands by their names, and withdraws them by their digests: -benchtime 10000x. The
-// reference is one command for each strand.
+// BenchmarkAcceptList accepts a list of b.N strands by name, and withdraws them by digest. Run it with -benchtime 10000x. The
+// baseline runs one command per strand.
 func BenchmarkAcceptList(b *testing.B) {
 	const singles = 20
 	l := newListBench(b)

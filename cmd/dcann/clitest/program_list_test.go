@@ -55,10 +55,11 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	})
 }
 
-// TestInterruptedResolveListResumes checks that a second run asks only for the rest, and ends with the file of one whole run.
+// TestInterruptedResolveListResumes checks that a second run looks up only the remaining rows, and produces the same file as an
+// uninterrupted run.
 func TestInterruptedResolveListResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// The connection breaks in the second batch. The fake registry numbers all lookups, over both runs, with n.
+		// The connection breaks in the second batch. The fake registry's n counts lookups across both runs.
 		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
@@ -81,7 +82,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			t.Error("out.csv exists after an interrupted run: expected no file yet")
 		}
 
-		// The second run must not ask for the first batch again.
+		// The second run must not look up the first batch again.
 		p.expectExit(program.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
@@ -96,7 +97,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 	})
 }
 
-// The second run has read rows of the new list before it sees the change. They must get their answers too.
+// The second run has already read some rows when it detects that the list has changed. It must resolve those rows too.
 func TestInterruptedResolveListStartsAgainWithChangedList(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
@@ -135,7 +136,7 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 	})
 }
 
-// The result of a list in a code page has the same bytes, and no mark that calls them UTF-8.
+// A list in a legacy code page keeps its bytes in the output, and gets no UTF-8 byte order mark.
 func TestResolveListKeepsCellsInEachEncoding(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))

@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address
-// says whether it may be cached, and after SIGTERM a server fails /readyz while it serves on.
+// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on. Every response from every listener has
+// a Cache-Control header. After SIGTERM, a server fails /readyz but keeps serving requests.
 func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
@@ -66,7 +66,7 @@ func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []serverCase
 	}
 }
 
-// startWithLongDelay starts a server that drains until the test ends, and waits until it is ready.
+// startWithLongDelay starts a server whose shutdown-delay outlasts the test, and waits until it is ready.
 func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.Addresses) {
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	writeText(t, file, strings.Replace(s.settings, "admin: off\n", "", 1)+"\ndata: "+data+
 		"\nhttp: 127.0.0.1:0\nready-file: ready.json\nshutdown-delay: 1h\nshutdown-grace: 10s\n")
 
-	// The unit allows for the delay (3600 s), the grace period (10 s), and a margin of 30 s.
+	// The systemd unit's stop timeout covers the delay (3600 s), the grace period (10 s), and a margin of 30 s.
 	expectOutput(t, nil, strings.TrimPrefix(s.command, "serve")+" systemd-unit --config "+file, program.ExitOK, `^TimeoutStopSec=3640$`)
 
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--config", file)...)
@@ -157,7 +157,8 @@ func pathsToWalk(t *testing.T, did string) []string {
 	return append(paths, files[len(files)/2].Path)
 }
 
-// walkPaths expects Cache-Control on each answer, and that no cache may reuse an error without asking.
+// walkPaths requests each path, and checks that every response has Cache-Control and that no cache may reuse an error without
+// revalidating it.
 func walkPaths(t *testing.T, address string, paths []string) {
 	requests := []struct {
 		method string
@@ -195,7 +196,7 @@ func walkPaths(t *testing.T, address string, paths []string) {
 	}
 }
 
-// transportTo sends all requests to an address of a ready file.
+// transportTo returns a transport that sends all requests to address, which is an http:// or unix: address from a ready file.
 func transportTo(t *testing.T, address string) *http.Transport {
 	transport := &http.Transport{ResponseHeaderTimeout: testkit.Patience, DisableCompression: true}
 	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
@@ -208,7 +209,7 @@ func transportTo(t *testing.T, address string) *http.Transport {
 	return transport
 }
 
-// sendRequest returns an answer without its body. It follows no redirect.
+// sendRequest sends one request, discards the response body, and returns the response. It does not follow redirects.
 func sendRequest(t *testing.T, transport *http.Transport, method, path string, header http.Header) *http.Response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, "http://localhost"+path, nil)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Each command that signs a loss asks at a terminal, and needs --yes elsewhere. Without either, it signs nothing.
+// Each command that signs a destructive change prompts in a terminal, and needs --yes elsewhere. Unconfirmed, it signs nothing.
 func TestLossNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
@@ -18,12 +18,12 @@ func TestLossNeedsConfirmation(t *testing.T) {
 		created.expect(program.ExitOK)
 		passport := strings.TrimSpace(created.stdout)
 
-		// A change that only adds asks nothing.
+		// A change that only adds something needs no confirmation.
 		p.runLine("org update DID --key ./owner.pem --sign-key ./daily.pem").expect(program.ExitOK)
 		p.runLine("strand add --key ./daily.pem --id shop --provider DID --path s/1 " + passport).expect(program.ExitOK)
 		p.runLine("org update DID --unsigned ./change.json --name Other").expect(program.ExitOK)
 
-		journal := p.runLine("watch --until-now").stdout
+		logBefore := p.runLine("watch --until-now").stdout
 		for _, line := range []string{
 			"org update DID --key ./owner.pem --name Other",
 			"org update DID --key ./owner.pem --endpoint https://other.example/",
@@ -42,20 +42,21 @@ func TestLossNeedsConfirmation(t *testing.T) {
 			p.runLine(line).expect(program.ExitUsage, "nothing was signed", "add --yes")
 			p.atTerminal("no", line).expect(program.ExitRefused, "Do you want that?", "you said no")
 		}
-		if now := p.runLine("watch --until-now").stdout; now != journal {
-			t.Errorf("the journal is now\n%s\nwant it unchanged:\n%s", now, journal)
+		if now := p.runLine("watch --until-now").stdout; now != logBefore {
+			t.Errorf("the journal is now\n%s\nwant it unchanged:\n%s", now, logBefore)
 		}
 
 		p.atTerminal("yes", "passport deactivate --key ./owner.pem "+passport).expect(program.ExitOK, "Do you want that?")
 
-		// submit sends what sign has confirmed. Only at a terminal does it ask again, before an outage.
+		// sign has already confirmed the change, so submit needs no --yes. In a terminal it still prompts, because this change
+		// causes an outage.
 		p.runLine("sign --yes --key ./owner.pem --out ./signed.txt ./change.json").expect(program.ExitOK)
 		p.atTerminal("no", "submit ./signed.txt").expect(program.ExitRefused, "ends the organisation's accreditation", "you said no")
 		p.runLine("submit ./signed.txt").expect(program.ExitOK)
 	})
 }
 
-// The losses that need no signature are asked about in the same way.
+// Destructive commands that sign no registry operation also need --yes.
 func TestLossAtGateNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newProxyFixture(t, nil)

@@ -16,11 +16,12 @@ import (
 // commandMention matches the program's name, and captures the lower-case words after it.
 var commandMention = regexp.MustCompile(`(?:^|[^\w./-])dcann((?:[ \n][a-z][a-z-]*)+)`)
 
-// ordinaryWords follow the name of the program or of a group in some string, and name no command: "dcann gate does this".
+// ordinaryWords are words that may follow "dcann" or a command group in a message without naming a subcommand, such as "does" in
+// "dcann gate does this".
 var ordinaryWords = strings.Fields(`and archive as changes cosigns does expects is knows makes may must needs or registry runs
 	serves signs started tells test tests that writes wrote`)
 
-// TestMessagesNameOnlyExistingCommands checks each command that an error, a hint, a help text or another string names.
+// TestMessagesNameOnlyExistingCommands checks that every command mentioned in an error, hint, help text or other string exists.
 func TestMessagesNameOnlyExistingCommands(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]
@@ -49,7 +50,7 @@ func TestMessagesNameOnlyExistingCommands(t *testing.T) {
 	}
 }
 
-// productStrings returns the strings in the product's Go source, without tests, by their position.
+// productStrings returns the strings that contain "dcann" in the non-test Go source, keyed by position.
 func productStrings(t *testing.T) map[token.Position]string {
 	t.Helper()
 	texts := map[token.Position]string{}
@@ -70,7 +71,7 @@ func productStrings(t *testing.T) map[token.Position]string {
 			return err
 		}
 		for node := range ast.Preorder(file) {
-			// A concatenation comes before its first operand, and has the same position.
+			// A concatenation has the same position as its first operand, and is visited first. Keep the concatenation.
 			text, position := joinedLiterals(node), files.Position(node.Pos())
 			if strings.Contains(text, "dcann") && texts[position] == "" {
 				texts[position] = text

@@ -48,7 +48,7 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}
 
-	// backup verifies an archive that has only a first line, and a header with its length and checksum.
+	// backup verifies a minimal archive that consists of the magic line and a header with its length and checksum.
 	backup := func(magic, header string) error {
 		sum := sha256.Sum256([]byte(header))
 		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
@@ -61,8 +61,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	expectNewer(t, "no backup", backup("dcann archive x\n", "{}"), false)
 }
 
-// expectNewer expects an error. If newer is set, it must blame a newer release and not damage; otherwise no newer
-// release.
+// expectNewer requires err to be non-nil. If newer is set, err must mention a newer release and not damage. Otherwise it must not
+// mention a newer release.
 func expectNewer(t *testing.T, name string, err error, newer bool) {
 	t.Helper()
 	if err == nil {

@@ -31,11 +31,11 @@ import (
 // has these lines. It returns true in that process. That needs root, as smallDisk does.
 func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
-	const mark = "ISOLATED_TEST"
-	if os.Getenv(mark) != t.Name() {
+	const childEnvVar = "ISOLATED_TEST"
+	if os.Getenv(childEnvVar) != t.Name() {
 		testkit.NeedRoot(t)
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-		cmd.Env = []string{mark + "=" + t.Name(), "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
+		cmd.Env = []string{childEnvVar + "=" + t.Name(), "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS}
 		proc.Output(t, cmd)
 		return false
@@ -53,18 +53,17 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	return true
 }
 
-// TestProxyAllReachesThirdParties has programs reach an organisation's domain and a country of the root zone. Only a
-// proxy leads to their public address, and it takes every tunnel to the test's own site.
+// This test checks that, with --proxy-all, commands and servers reach an organisation's domain and a registry in the root zone.
+// Their public address is reachable only through the proxy, which connects every tunnel to the test's own server.
 func TestProxyAllReachesThirdParties(t *testing.T) {
 	t.Parallel()
-	const public = "1.2.3.4" // no route leads there
+	const public = "1.2.3.4" // unroutable in the namespace
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
 		checkOutboundProxy(t, " --proxy-all", public)
 	}
 }
 
-// TestProxyByNameReachesThirdPartiesWithoutDNS is TestProxyAllReachesThirdParties on a machine where their names do not
-// resolve.
+// This test is like TestProxyAllFlagReachesExternalHostsThroughProxy, but the host names do not resolve locally.
 func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
 	t.Parallel()
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n") {
@@ -72,7 +71,7 @@ func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
 	}
 }
 
-// checkOutboundProxy runs the programs with a flag. The proxy must be asked for these hosts only.
+// checkOutboundProxy runs commands and servers with and without flag. The proxy must receive CONNECT requests only for hosts.
 func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "org.pem", "online.pem", "auditor.pem")
@@ -161,7 +160,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	}
 }
 
-// startThirdPartySite serves all domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
+// startThirdPartySite serves all test domains at 127.0.0.1:443, and writes its CA certificate to caFile.
 func startThirdPartySite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
 	authority, err := peer.NewAuthority("authority of a test", time.Now())
 	if err != nil {
@@ -206,7 +205,7 @@ func tunnel(w http.ResponseWriter, address string) {
 	work.Wait()
 }
 
-// createPublicZone publishes a zone that is no test network, with the country fr at public.example.
+// createPublicZone publishes a root zone without --test, which lists the country fr at public.example.
 func createPublicZone(p *person) {
 	in := func(command string) string {
 		return p.mustRun(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// These are the exhaustive forms of TestOutputFilesSurviveFailures. A trial fails the test if a command damages an
+// The tests in this file are the exhaustive versions of TestOutputFilesSurviveFailures. They fail if a command damages an
 // existing file, or leaves an incomplete one.
 
-// writers lists every command that writes a file. Each runs once without faults, to record its requests, and then with each
-// fault at each request. withFault checks the files that it leaves.
+// Each command in the writers table runs once without faults, to record its requests, and then once for each combination of fault
+// and request. withFault checks the files that the command leaves behind.
 func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
@@ -39,7 +39,7 @@ func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 	})
 }
 
-// The disk gets more room after each failure, so that the writer fails at different writes.
+// The free space grows after each failure, so that the command runs out of space at a different write each time.
 func TestOutputFilesSurviveFullDisk(t *testing.T) {
 	disk := smallDisk(t, 2) // MiB
 	inBubble(t, func(t *testing.T) {
@@ -47,14 +47,14 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 		for _, row := range writers {
 			tr := f.newTrial(row)
 			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
-				// run calls this function before the command, and the returned one after it.
+				// tr.run calls this function before the command, and calls the function that it returns afterwards.
 				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
 					filler := fillDisk(t, disk, free)
 					return func() { f.check(os.Remove(filler)) }
 				})
 
-				// With no free byte, only a command whose file is optional, or is updated in place, may succeed.
-				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil { // a file may have room inside
+				// On a full disk, a command may succeed only if its file is optional or is updated in place.
+				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil { // an existing file may have spare room
 					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)
 				}
 				if code == program.ExitOK || row.slow {

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// directWriters has the files, or directories, that may write without Session.Write, by reason.
+// directWriters lists the source files and directories that may write files without Session.Write, keyed by the reason.
 var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
@@ -33,7 +33,7 @@ var directWriters = map[string]string{
 	"it opens the console": "program/keyring_env.go",
 }
 
-// commandLibraries do the work of commands, outside cmd. So they too get paths that a user has typed.
+// commandLibraries are the packages outside cmd that implement commands, and so also receive paths from the user.
 var commandLibraries = []string{
 	"apps/demo", "apps/gate/admin", "apps/orgserver", "federation/board", "federation/cosigner", "federation/keeper",
 	"internal/keyring", "internal/server", "node/accreditation", "node/provision", "resolver/watch",
@@ -52,7 +52,7 @@ var directWritersInLibraries = map[string]string{
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
 	`(WriteFile|WriteVia|Replace|Create|OpenFile|Rename|RenameToNew|Remove|RemoveAll|Truncate|CopyFS|Save|Begin|Adopt)$|^bolt\.Open$`)
 
-// directWrites returns the functions in a source file that write, replace or delete a file.
+// directWrites returns the file-writing, replacing and deleting functions that the Go source refers to.
 func directWrites(t *testing.T, source string) (found []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
@@ -64,7 +64,7 @@ func directWrites(t *testing.T, source string) (found []string) {
 		if selector, ok := n.(*ast.SelectorExpr); ok {
 			pkg, _ := selector.X.(*ast.Ident)
 			name := pkg.String() + "." + selector.Sel.Name
-			if writingCall.MatchString(name) && name != "outfile.Replace" { // that is a constant
+			if writingCall.MatchString(name) && name != "outfile.Replace" { // a constant, not a function
 				found = append(found, name)
 			}
 		}
@@ -106,7 +106,7 @@ func expectNoDirectWrites(t *testing.T, root, dir string, exceptions map[string]
 	}
 }
 
-// targetsOf returns the kinds of the output paths of a command, by flag. The last argument has the key "".
+// targetsOf returns the kind of each output path of c, keyed by flag name. The key "" stands for the last positional argument.
 func targetsOf(c *cobra.Command) map[string]program.Target {
 	targets := map[string]program.Target{}
 	if kind := c.Annotations[cli.TargetArgument]; kind != "" {
@@ -149,7 +149,7 @@ func TestNoOutputPathReplacesAKeyOrASheet(t *testing.T) {
 	checked := 0
 	for _, c := range documentedCommands()[1:] {
 		for flag, kind := range targetsOf(c) {
-			if kind == program.Download || kind == program.Resumed || kind == program.Backup { // these need a server to get that far
+			if kind == program.Download || kind == program.Resumed || kind == program.Backup { // checked only after a request
 				continue
 			}
 			line := strings.Fields(c.CommandPath())[1:]

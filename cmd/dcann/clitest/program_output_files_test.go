@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestOutputFilesSurviveFailures runs each command that writes a file: over the file of an earlier run, and with faults of a
-// proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the e2e tests have each
-// fault at each request, and a full disk.
+// TestOutputFilesSurviveFailures runs each command that writes a file, with proxy faults and with an earlier run's file in place.
+// Afterwards each file must be either unchanged or replaced by a complete one. This test only samples the faults. The e2e tests
+// inject every fault at every request, and also fill the disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
@@ -19,7 +19,7 @@ func TestOutputFilesSurviveFailures(t *testing.T) {
 			}
 			tr := f.newTrial(row)
 
-			// Each download is cut short once. One random request then meets the next fault of the list.
+			// Truncate each download once. Then inject the next fault from fileFaults at one random request.
 			for i, request := range tr.requests {
 				if download.MatchString(request) {
 					tr.withFault(shortened, i)

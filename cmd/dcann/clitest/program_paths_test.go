@@ -25,8 +25,8 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
 	tried := 0
 
-	// try gives one setting a path with ~ or $. Successive calls rotate through the forms, and through flag, variable and
-	// file.
+	// try checks that the flag f rejects a path with ~ or $. Successive calls cycle through the path forms, and through the three
+	// ways to set a value: flag, environment variable and config file.
 	try := func(words []string, f *pflag.Flag, prefix string) {
 		tried++
 		value := prefix + forms[tried%len(forms)]
@@ -58,13 +58,13 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		for _, below := range c.Commands() {
 			visit(below)
 		}
-		if c.Flags().Lookup("shutdown-grace") == nil { // no server
+		if c.Flags().Lookup("shutdown-grace") == nil { // not a server
 			return
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			// A flag's annotation says that it holds a path. The path of a key or a socket follows a prefix.
-			for mark, prefix := range map[string]string{settings.IsPath: "", settings.IsKey: "sign-1=", settings.IsSocket: "unix:"} {
-				if _, marked := f.Annotations[mark]; marked {
+			// Annotations identify the flags that hold a path. Key and socket flags need a prefix before the path.
+			for annotation, prefix := range map[string]string{settings.IsPath: "", settings.IsKey: "sign-1=", settings.IsSocket: "unix:"} {
+				if _, ok := f.Annotations[annotation]; ok {
 					try(strings.Fields(c.CommandPath())[1:], f, prefix)
 				}
 			}

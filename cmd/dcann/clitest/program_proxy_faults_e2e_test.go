@@ -22,10 +22,11 @@ import (
 
 var allFaults = flag.Bool("all-faults", false, "give each request of each command all nine faults of a proxy")
 
-// A schedule chooses the rules for a command, from the requests that it makes without a fault.
+// A schedule chooses the faults to inject into a command, given the requests of a fault-free run.
 type schedule func(requests []string) []faultproxy.Rule
 
-// oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
+// oneFault returns a schedule that injects one fault per command, cycling through the faults. It picks a random write request, or
+// the last request if the command makes no write.
 func oneFault() schedule {
 	random := rand.New(rand.NewPCG(1, 2))
 	turn := 0
@@ -41,7 +42,7 @@ func oneFault() schedule {
 	}
 }
 
-// everyFault gives each request each fault. Every other one begins an outage.
+// everyFault injects every fault at every request. Half of the faults are lasting, to simulate an outage.
 func everyFault(requests []string) (rules []faultproxy.Rule) {
 	for skip := range requests {
 		for i, fault := range faultproxy.Faults {
@@ -51,7 +52,8 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest gives each request six faults, and one of the other three in turn.
+// everyRequest injects six of the nine faults at every request, and cycles through the other three. With -all-faults it injects
+// all nine.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
@@ -68,9 +70,9 @@ func (f *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	}
 }
 
-// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so
-// the retry of a failed attempt is used for the next rule. The action is set up again after it has succeeded, after a
-// write has lost its response, or if the retry skips the request that the rule is for.
+// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so the next
+// rule is applied to the retry of a failed attempt where possible. The action is set up again after it succeeds, after a write
+// loses its response, or if the retry skips the request that the rule targets.
 func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
 	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
 	tr.baseline = f.try(tr.action, faultproxy.Rule{})
@@ -121,8 +123,8 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	return tr.fixture.tryAt(tr.action, rule, &site)
 }
 
-// Whichever of its requests the proxy disturbs, a command must either really succeed, or exit as unavailable and succeed on
-// a retry. actionTrial.validate in fixture_proxy_trial_test.go checks that.
+// Whichever request the proxy fails, a command must either really succeed, or exit as unavailable and succeed on a retry.
+// actionTrial.validate in fixture_proxy_trial_test.go checks that.
 func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
@@ -169,7 +171,8 @@ func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	}
 }
 
-// nginxFrontend lets the commands talk to nginx. A handler between nginx and the gate tells it when to answer by itself.
+// nginxFrontend puts nginx between the commands and the gate. To inject a fault, a handler behind nginx sets X-Accel-Redirect, so
+// that nginx generates the response itself.
 func nginxFrontend(t *testing.T) frontend {
 	return func(p *faultproxy.Proxy, gate http.Handler) string {
 		between := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

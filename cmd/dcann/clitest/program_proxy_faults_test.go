@@ -13,7 +13,8 @@ import (
 // These tests put a faulty proxy between each command and its gate. Exit code 0 must mean that the command has taken effect
 // at the gate, and that its output is true. Otherwise the exit code must be 3, and a retry must finish the job.
 
-// withoutActions has the commands that seem to talk to a gate and have no action, with the reason.
+// withoutActions lists the commands whose flags suggest that they call a gate but that are in no action table, each with the
+// reason.
 var withoutActions = map[string]string{
 	"gate":              "the server",
 	"connector":         "a server, whose routes have their own table",
@@ -27,7 +28,8 @@ var withoutActions = map[string]string{
 	"org recheck":       "asks only the applicant's domain",
 }
 
-// Every command that can talk to a gate must be in an action table or in withoutActions. Its flags give it away.
+// Every command that can call a gate must be in an action table or in withoutActions. The test recognises such commands by their
+// flags.
 func TestEveryGateCommandHasFaultCase(t *testing.T) {
 	t.Parallel()
 	unused := map[string]bool{}
@@ -57,8 +59,8 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 	}
 }
 
-// TestNoFalseSuccessAtProxyFault gives each command one fault: at its first write, or else at its last request. The e2e form
-// disturbs each request.
+// This test injects one fault into each command: at its first write, or else at its last request. The e2e version injects faults
+// at every request.
 func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newProxyFixture(t, nil)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestGrantLifecycleWithRealProcesses runs in real time: three voters and a gate, each a process of its own. A
-// busy machine can cause an election at any moment, so a command that gets no answer is typed again.
+// TestGrantLifecycleWithRealProcesses runs three voters and a gate as separate processes, in real time. A busy machine can cause
+// an election at any moment, so failed commands are retried.
 func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -24,7 +24,8 @@ import (
 
 // These tests run in real time, because they would hang in a synctest bubble.
 
-// TestAcceptResolveAndWatchCSVList has a provider accept a spreadsheet, and a company resolve and watch it.
+// In TestAcceptResolveAndWatchCSVList, a provider accepts the strands in a CSV file, and a company resolves and watches the same
+// file.
 func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	t.Parallel()
 	d := &deployment{t: t}
@@ -44,7 +45,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	key, err := (&program.Session{}).Keyring().Key(p.file("grant"))
 	d.check(err)
 
-	// The list is as a spreadsheet saves it: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.
+	// The list looks like a spreadsheet export: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.
 	list := p.writeFile("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
 			ann, annStrand, strings.ToUpper(bob)))
@@ -91,7 +92,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	p.expectResult(program.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
 		"TIME  %s  strand shop: https://a.example/grant/ -> withheld (withdrawn)", ann, bob), watch...)
 
-	// A watch that runs hears of a suspension.
+	// A running watch reports the provider's suspension.
 	ctx, stop := context.WithCancel(t.Context())
 	out, printed := io.Pipe()
 	ended := make(chan int, 1)
@@ -151,14 +152,14 @@ func TestGateProviderCommands(t *testing.T) {
 	c.expectShopRead(name, "")
 	f.expectGate(program.ExitRefused, "never had a folder", "block", string(f.shop))
 
-	// The provider removes the file, and then the whole place.
+	// The provider removes the file, and then the whole folder.
 	f.expectGate(program.ExitOK, "removed", "file", "remove", "--yes", f.path+"/a.txt")
 	c.expectShopRead(name, vault.NotFound)
 	f.expectGate(program.ExitRefused, "no such file", "file", "remove", "--yes", f.path+"/a.txt")
 	f.expectGate(program.ExitOK, "removed", "place", "remove", "--yes", f.path)
 	c.expectShopRead(name, grant.Revoked)
 
-	// An account may have the name of a route for monitoring.
+	// A folder's path may equal the name of a monitoring route, such as metrics, but not the gate's own dcann/readyz.
 	f.expectGate(program.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
 	f.expectGate(program.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
 	f.path = "metrics"
@@ -167,7 +168,7 @@ func TestGateProviderCommands(t *testing.T) {
 		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
 
-	// --gone lists a place once its passport is deactivated.
+	// --gone lists a folder once its passport is deactivated.
 	f.expectGate(program.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	f.mustRun("passport", "deactivate", "--yes", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {
@@ -181,7 +182,7 @@ func TestGateProviderCommands(t *testing.T) {
 		t.Error("the log has an invitation or the name of a file")
 	}
 
-	f.until(func() error { // a line comes after its answer
+	f.until(func() error { // a call is logged after its response
 		for _, call := range []string{"invite", "block", "files/remove"} {
 			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(f.log()) {
 				return errors.New("the log lacks the call " + call)

@@ -89,14 +89,13 @@ func referenceSection(c *cobra.Command) string {
 	return section
 }
 
-// TestCommandReference checks that docs/reference/cli.md has the help of the commands as it is now.
+// TestCommandReference checks that docs/reference/cli.md matches the commands' current help.
 func TestCommandReference(t *testing.T) {
 	t.Parallel()
 	checkGenerated(t, "../../../docs/reference/cli.md", commandReference())
 }
 
-// TestExamples checks that each command that does something has an example, and that the examples name only
-// commands and flags that exist.
+// Each command without subcommands must have an example, and examples may use only commands and flags that exist.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()

@@ -19,7 +19,7 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 
-		// The destination is a real registry, which says that it is federated.
+		// The destination is a real registry behind a proxy, which reports it as federated.
 		abroad, _ := devNode(t, func(c *node.Config) { c.Country = "xb" })
 		target, err := url.Parse(abroad)
 		if err != nil {

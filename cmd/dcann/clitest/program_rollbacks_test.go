@@ -17,7 +17,8 @@ import (
 
 const willHold = "will be held"
 
-// plantDrillFile adds what a copy of a server's disk would write now, after further writes. Only its name is read.
+// plantBackupFromClone creates an empty file whose name is that of the backup file like, but with a later time and position. It
+// imitates a backup from a clone of the server's disk that has accepted further writes. Servers read only the name.
 func plantDrillFile(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))
@@ -34,7 +35,7 @@ func checkDrillHoldsNothing(t *testing.T, name string) {
 	s.start()
 	backUp := func() { c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config) }
 	backUp()
-	plantDrillFile(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // at a gate, that is a piece of the journal
+	plantDrillFile(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, a journal change file
 
 	for range 2 {
 		s.stop()
@@ -44,7 +45,7 @@ func checkDrillHoldsNothing(t *testing.T, name string) {
 	}
 }
 
-// The backup's name is dated in a period in which the server does not run.
+// The backup job's clock is a minute fast, so the time in the backup's name falls after the server has stopped.
 func checkFastJobClockHoldsNothing(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)
@@ -69,7 +70,8 @@ func TestFastJobClockHoldsNoServer(t *testing.T) {
 	}
 }
 
-// Only the timer knows the directory, so the server starts.
+// The backup directory is given only to the backup command, so the rolled-back server starts normally. The next backup must
+// detect the rollback.
 func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
 	for _, job := range []string{"--keep 1", "--changes"} {
 		c := newRealCountry(t)
@@ -92,7 +94,7 @@ func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
 		rollBack()
 
 		s.start()
-		for range 5 { // each adds Raft entries, so the node passes the index of its backup
+		for range 5 { // add Raft entries, so that the node's index overtakes the backup's
 			c.resultOf("cluster check --config %s", s.config)
 		}
 		files := rogue.Must(filepath.Glob(dir + "/*"))
@@ -173,7 +175,7 @@ func rollBackConnector(t *testing.T, seesBackups bool) {
 	refusal := backUp().expect(program.ExitRefused, "no backup was made", "connector restore")
 	s.stop()
 
-	s.start("--backup-dir=") // it remembers
+	s.start("--backup-dir=") // the detected rollback survives a restart
 	expectStatus(http.StatusServiceUnavailable)
 	s.stop()
 

@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestScriptsWithProcesses runs the scripts in testdata/e2e, which need processes, terminals or others' tools. Each script
-// runs in a copy of this program, so that proc ends all that the script has started.
+// TestScriptsWithProcesses runs the scripts in testdata/e2e, which need processes, terminals or third-party tools. Each script
+// runs in a child copy of the test binary, so that package proc can kill every process that the script starts.
 func TestScriptsWithProcesses(t *testing.T) {
-	const mark = "TEST_SCRIPT"
+	const childEnvVar = "TEST_SCRIPT"
 	t.Parallel()
-	if file := os.Getenv(mark); file != "" { // this is the child process
+	if file := os.Getenv(childEnvVar); file != "" { // this is the child process
 		params := scriptParams(file, executeProcess)
-		params.Deadline = time.Now().Add(15 * waitTimeout) // a command that hangs fails, and shows where
+		params.Deadline = time.Now().Add(15 * waitTimeout) // fail a hung command, and show where it hangs
 		testscript.Run(t, params)
 		return
 	}
@@ -31,7 +31,7 @@ func TestScriptsWithProcesses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cmd := exec.Command(os.Args[0], only)
-			cmd.Env = append(os.Environ(), mark+"="+file)
+			cmd.Env = append(os.Environ(), childEnvVar+"="+file)
 			if r := proc.Run(t, cmd); r.Code != 0 {
 				t.Errorf("%s: exit code %d: expected 0\n%s%s", file, r.Code, r.Stdout, r.Stderr)
 			}

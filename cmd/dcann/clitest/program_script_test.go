@@ -18,14 +18,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// TestScripts runs the scripts in testdata/script in virtual time, with dcann in this process. They use these commands in
-// place of testscript's exec, kill and wait. An argument with * stands for the files that match, and < FILE at the end
-// is the standard input. An empty variable counts as not set.
+// TestScripts runs the scripts in testdata/script in virtual time, with dcann in this process. An argument with * is expanded as
+// a glob, and a trailing < FILE redirects standard input. An empty variable is treated as unset. These commands replace
+// testscript's exec, kill and wait:
 //
-//	[!] run dcann …         run a command and expect that it succeeds, or fails
-//	start NAME dcann …      run a server in the background
-//	halt NAME               stop it and expect that it ends well; its log is the error output
-//	later                   let ten seconds of virtual time pass, so that dated files get other names
+//	[!] run dcann …     run a command and expect success, or with ! failure
+//	start NAME dcann …  run a server in the background
+//	halt NAME           stop the server and expect exit code 0; its log becomes stderr
+//	later               advance virtual time by ten seconds, so that timestamped files get new names
 func TestScripts(t *testing.T) {
 	for name, file := range scriptsIn(t, "testdata/script") {
 		t.Run(name, func(t *testing.T) {
@@ -48,10 +48,10 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// virtualScript is the testscript.T of one script in a bubble, which allows no subtests.
+// virtualScript implements testscript.T for one script in a synctest bubble, where subtests are not allowed.
 type virtualScript struct {
 	*testing.T
-	variables []string // that the script names
+	variables []string // the DCANN_ variables that the script mentions
 	servers   map[string]backgroundCommand
 }
 
@@ -77,7 +77,7 @@ func (s *virtualScript) execute(ts *testscript.TestScript, args []string) (code 
 		args = args[:i]
 	}
 
-	time.Sleep(10 * time.Millisecond) // a command takes some time
+	time.Sleep(10 * time.Millisecond) // advance virtual time, as a real command would
 	ctx, cancel := context.WithTimeout(s.Context(), 2*waitTimeout)
 	defer cancel()
 	code = run(ctx, expandGlobs(ts, args)[1:], &stdin, &stdout, &stderr, s.env(ts))
@@ -91,7 +91,7 @@ func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string
 	requireUsage(ts, neg, len(args) > 2 && args[1] == "dcann", "start NAME dcann …")
 	server := startCommand(s.T, s.env(ts), args[2:]...)
 	s.servers[args[0]] = server
-	ts.Defer(func() { server.Stop(os.Interrupt) }) // before its directory is removed
+	ts.Defer(func() { server.Stop(os.Interrupt) }) // stop it before its directory is removed
 	synctest.Wait()
 }
 

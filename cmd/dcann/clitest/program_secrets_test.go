@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// secrets has a row for each row of the table of keys in docs/reference/security.md.
+// secrets has one test case for each row of the table of secrets in docs/reference/security.md.
 var secrets = map[string]struct {
 	start    func(*testing.T) leak
-	realTime bool   // it needs real sockets
-	noTest   string // why no program of ours can refuse the old secret
+	realTime bool   // the test needs real sockets
+	noTest   string // if set, why DCANN itself cannot reject the replaced secret
 }{
 	"a holder's or an organisation's first rotation key": {noTest: "no key outranks it"},
 	"the password or key for another service":            {noTest: "that service refuses it"},

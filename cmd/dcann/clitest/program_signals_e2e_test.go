@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// timeout passes a signal on to its child, and sends it to its process group too.
+// The timeout(1) command sends a signal both to its child and to its process group, so a server can receive it twice.
 func TestStopThatArrivesTwiceStillDrains(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "2s")
@@ -42,7 +42,7 @@ func TestLaterSignalEndsShutdown(t *testing.T) {
 	}
 }
 
-// Each command reads a named pipe, so the signal comes while it reads its first file.
+// Each command's first file is a named pipe, so the signal arrives while the command is blocked reading it.
 func TestEarlyHangupEndsAllCommandsButServers(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]int{"serve --config": 2, "resolver --config": 2, "gate --config": 2, "key show": -1} {
@@ -53,7 +53,7 @@ func TestEarlyHangupEndsAllCommandsButServers(t *testing.T) {
 		w := rogue.Must(os.OpenFile(pipe, os.O_WRONLY, 0))
 		p.Signal(syscall.SIGHUP)
 		if want != -1 {
-			_, _ = w.WriteString("no-such-setting: 1\n") // fails if the signal has ended the server
+			_, _ = w.WriteString("no-such-setting: 1\n") // the write fails if the signal killed the server
 			w.Close()
 		}
 		if got := p.Stop(syscall.Signal(0)); got != want {

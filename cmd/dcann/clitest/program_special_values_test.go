@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// A flag whose help offers a way to switch it off must take never.
+// If a flag's help says that it can be switched off, the flag must accept the value "never".
 func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
 	checked := 0
 	var visit func(c *cobra.Command)
@@ -73,7 +73,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 	})
 }
 
-// The file has only zeros, so a command that reads it would complain about those.
+// The file contains only zero bytes, so a command that read it would report a different error.
 func TestSubmitRefusesHugeFileUnread(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
@@ -108,7 +108,7 @@ func TestConfigCheckNeedsNoTemporaryDirectory(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.writeFile("trust.txt", e.runLine("zone trust xa")+"\n")
 
-		// Behind a dangling link, as in a read-only directory, no file exists and not even root can create one.
+		// A dangling symlink imitates a read-only directory: not even root can create a file in it.
 		if err := os.Symlink("absent", e.file("tmp")); err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// dataRules has, for one server, a test of each rule about stored data, or the reason why the rule does not apply.
+// dataRules lists the rules about stored data for one kind of server. Each field holds a test, or the reason why the rule does
+// not apply.
 type dataRules struct {
 	BackupsAreEncrypted, NamedRestoreBringsChanges, RestoreRevivesNoSecret, RollbackIsNoticed, LossIsNoticed dataRule
 
@@ -108,7 +109,7 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	}
 	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
 
-	// Earlier files, encrypted or not, do not excuse a plain one.
+	// Existing backups, encrypted or not, must not make the command write an unencrypted one without --recipient none.
 	backUp("--min-free 0 --recipient "+newRecipient(t)).expect(program.ExitOK, ".age")
 	backUp("--min-free 0 --recipient none").expect(program.ExitOK)
 	backUp("--recipient none --to " + s.backups + "/day-0.backup").expect(program.ExitOK)
@@ -122,11 +123,12 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 		t.Errorf("after the refusals, the directory has %q, want %q", files(), earlier)
 	}
 
-	// The server has made backups, so its operator must learn before an upgrade that they stop.
+	// This server makes backups, so config check must tell the operator before an upgrade that they will start to fail.
 	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
-	// A pipeline gets its backup, because its last command would otherwise store an empty one without an error.
-	var piped strings.Builder // a result's stdout is trimmed, and a backup may end with the byte of a space
+	// With --to -, the command fails but still writes the backup. Otherwise the pipeline's last command would silently store an
+	// empty file.
+	var piped strings.Builder // commandResult trims stdout, but a backup may end in a whitespace byte
 	c.stdoutCopy = &piped
 	backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
 	c.stdoutCopy = nil
@@ -149,7 +151,7 @@ func checkLossIsNoticed(t *testing.T, name string) {
 	s := c.server(name)
 	s.start()
 	s.stop()
-	s.start() // with its data
+	s.start() // a restart with intact data succeeds
 	s.stop()
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!will be refused")
 
@@ -159,7 +161,7 @@ func checkLossIsNoticed(t *testing.T, name string) {
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "will be refused", "has run before")
 
 	var refusal commandResult
-	for range 2 { // a service manager tries again
+	for range 2 { // the retry by a service manager must fail too
 		refusal = c.resultOf("%s --config %s", s.words, s.config)
 		if refusal.code == program.ExitOK || !strings.Contains(refusal.stderr, "has run before") {
 			t.Fatalf("a start without data: exit code %d, %s: expected a refusal", refusal.code, refusal.stderr)
@@ -230,9 +232,10 @@ func checkNodeRollback(t *testing.T, _ string) {
 	c.runLine("passport create --rotation ./sign.pem")
 	full := c.runLine("backup --config %s --min-free 0", s.config)
 
-	// Its own files, a drill's timeline and an unreachable directory do not stop a healthy node.
-	drill := regexp.MustCompile(`\w{12}-\d+\.backup`).ReplaceAllString(full, "0123456789ab-99999.backup")
-	writeText(t, drill, "")
+	// A healthy node must start despite its own backups, a backup from a test restore's timeline, or an unreachable backup
+	// directory.
+	otherTimeline := regexp.MustCompile(`\w{12}-\d+\.backup`).ReplaceAllString(full, "0123456789ab-99999.backup")
+	writeText(t, otherTimeline, "")
 	s.stop()
 	s.start()
 	s.stop()
@@ -243,7 +246,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	rollBack()
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, willHold)
 	files := rogue.Must(filepath.Glob(s.backups + "/*"))
-	for _, backupDir := range []string{s.backups, c.file("unmounted"), ""} { // the later starts remember the first
+	for _, backupDir := range []string{s.backups, c.file("unmounted"), ""} { // the detected rollback survives restarts
 		s.launch("--backup-dir=" + backupDir)
 		time.Sleep(time.Minute)
 		c.expectNotReady("later writes")
@@ -252,7 +255,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 		c.runLine("passport show %s", id)
 		c.resultOf("cluster status --check --config %s", s.config).expect(program.ExitRefused, "is not healthy", "later writes")
 
-		for range 5 { // each adds Raft entries, so the node passes the index of its backup
+		for range 5 { // add Raft entries, so that the node's index overtakes the backup's
 			c.resultOf("cluster check --config %s", s.config)
 		}
 		for _, flags := range []string{"--keep 1", "--changes", "--stale"} {
@@ -265,7 +268,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	}
 	c.resultOf("cluster recover --yes --config %s", s.config).expect(program.ExitRefused, "has seen backups", "--ignore-backups")
 
-	// The operator says that the files are forged.
+	// One way out: the operator declares the backups forged, with cluster overrule.
 	again := snapshot(t, s.data)
 	s.launch()
 	time.Sleep(time.Minute)
@@ -277,7 +280,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.start()
 	s.stop()
 
-	// Or accepts the loss, with a new log.
+	// The other way out: the operator accepts the loss with cluster recover, which starts a new log.
 	again()
 	c.runLine("cluster recover --yes --config %s --ignore-backups", s.config)
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
@@ -304,7 +307,7 @@ type backedUpGate struct {
 	*gateFixture
 	alice *gateClient
 	grant grant.Name
-	dir   string // of its backups
+	dir   string // backup directory
 }
 
 func newBackedUpGate(t *testing.T) backedUpGate {
@@ -344,7 +347,8 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	// The name of the operator's own backup has no timeline, and the gate's record of it is lost.
+	// The custom file name contains no timeline, and the gate's record of its timeline was lost with the data, so --timeline is
+	// required.
 	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
 	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
 
@@ -354,7 +358,7 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 		g.expectGate(program.ExitOK, "later revocations replayed: 1", append([]string{"restore"}, source...)...)
 	}
 
-	// The disaster has taken the bucket too.
+	// The restore must also work if the bucket in backup-dir is unreachable.
 	g.check(os.RemoveAll(g.file("data")))
 	credentials := g.writeFile("credentials", "[default]\naws_access_key_id = a\naws_secret_access_key = b\n")
 	settings := textOf(g.config)
@@ -392,7 +396,7 @@ func checkGateRollback(t *testing.T, _ string) {
 	g.start("--backup-dir", g.file("unmounted"))
 	g.revokeAndBackUp()
 	g.stop(syscall.SIGTERM)
-	g.start() // it has all that its backups have
+	g.start() // starts normally, because the backups hold no later writes
 	g.stop(syscall.SIGTERM)
 
 	g.resultOf("config check %s", g.config).expect(program.ExitOK, "!"+willHold)
@@ -401,7 +405,7 @@ func checkGateRollback(t *testing.T, _ string) {
 	address := freeAddress(t)
 	g.ready.Load().HTTP = "http://" + address
 	var held backgroundCommand
-	for _, backupDir := range []string{g.dir, g.file("unmounted")} { // the second start remembers the first
+	for _, backupDir := range []string{g.dir, g.file("unmounted")} { // the detected rollback survives a restart
 		held = startCommand(t, nil, "gate", "--config", g.config, "--http", address, "--backup-dir", backupDir)
 		time.Sleep(10 * time.Second)
 		if status, _ := g.get(http.DefaultTransport, "http://"+address+"/v/dcann/readyz"); status != http.StatusServiceUnavailable {

@@ -11,8 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestRegistryCannotControlTheTerminal puts control characters wherever a registry's answers can hold text.
-// None may reach the terminal.
+// This test puts control characters into each text field of a registry's responses. None may reach the terminal.
 func TestRegistryCannotControlTheTerminal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const evil = "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"
@@ -22,7 +21,7 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			if mediaType != wire.TypeNDJSON { // NDJSON is answered with 200, in several lines
+			if mediaType != wire.TypeNDJSON { // the NDJSON handler sets the header itself, and writes several lines
 				w.Header().Set("Content-Type", mediaType)
 				w.WriteHeader(status)
 			}

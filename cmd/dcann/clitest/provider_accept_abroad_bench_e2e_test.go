@@ -24,8 +24,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// BenchmarkAcceptAbroad has a provider of xa accept 1,000 strands in xz with dcann strand accept: -benchtime 1x. It counts the
-// bodies of all requests to xz, refused ones too. The reference is the size of the provider's bundle.
+// BenchmarkAcceptAbroad runs dcann strand accept for a provider in country xa and 1,000 strands in country xz. Run it with
+// -benchtime 1x. It sums the body sizes of all requests to xz, including rejected ones. The baseline is the size of the
+// provider's bundle.
 func BenchmarkAcceptAbroad(b *testing.B) {
 	const targetBytes = 8000
 	strands := 1000
@@ -117,7 +118,7 @@ func (l *listBench) startCountries(countries ...string) map[string]string {
 	return nodes
 }
 
-// providerWithHistory registers the provider with so many operations, and returns its bundle.
+// providerWithHistory registers a provider whose history has the given number of operations, and returns its bundle.
 func (l *listBench) providerWithHistory(operations int) []byte {
 	l.runLine("key new --out owner.pem")
 	l.runLine("key new --out sign.pem")

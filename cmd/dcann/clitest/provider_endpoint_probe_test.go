@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The tests run on the in-memory network, so no name is looked up.
+// noResponse is the warning for a failed endpoint probe. The tests use the in-memory network, so they make no DNS lookups.
 
 const noResponse = "WARNING: no HTTP response from the new endpoint"
 
@@ -23,10 +23,10 @@ func TestOrgUpdateProbesNewFirstEndpoint(t *testing.T) {
 		silent := "http://" + localDomain(t, neverAnswers) + "/"
 		const closed = "http://localhost:1/"
 
-		// The rows build on each other.
+		// Each case starts from the endpoints that the previous case has set.
 		for _, c := range []struct{ endpoints, says string }{
 			{closed + "," + gate, noResponse + " " + closed + " within 3s: connection refused"},
-			{closed, "!" + noResponse}, // the first endpoint stays
+			{closed, "!" + noResponse}, // not probed, as the first endpoint is unchanged
 			{silent, noResponse + " " + silent + " within 3s: no answer in time"},
 			{gate + "v2/," + closed, "!" + noResponse},
 			{"urn:ietf:rfc:4918=" + closed, "!" + noResponse},
@@ -45,7 +45,7 @@ func TestOrgUpdateProbesNewFirstEndpoint(t *testing.T) {
 	})
 }
 
-// The update removes no endpoint, so only the probe makes it a loss.
+// The update removes no endpoint, so only the failed probe triggers the prompt.
 func TestUnreachableEndpointNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)

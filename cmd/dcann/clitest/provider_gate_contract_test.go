@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestGateContract provokes every successful response in the OpenAPI file from a real gate. The fixture f is also the HTTP
-// transport, and validates each response against that file.
+// This test makes a real gate send every successful response in the OpenAPI file. The fixture f is also the HTTP transport, and
+// validates each response against that file.
 func TestGateContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
@@ -81,7 +81,7 @@ func TestGateContract(t *testing.T) {
 		f.check(err)
 		f.check(c.DeletePlace(ctx, "purchases", f.path))
 
-		// An invitation with folders needs an upstream, and so another store.
+		// An invitation with folders needs an upstream, so restart the gate with one and with a new data directory.
 		f.stop(os.Interrupt)
 		files := newStorage(t)
 		f.start("--upstream", files.url, "--data", f.file("other"), "--revocations", f.file("other-journal"))
@@ -93,7 +93,7 @@ func TestGateContract(t *testing.T) {
 	})
 }
 
-// TestGateContractHasEveryReason compares the reasons in the OpenAPI file, and their statuses, with the code.
+// The error reasons in the OpenAPI file, and their HTTP statuses, must match those in the code.
 func TestGateContractHasEveryReason(t *testing.T) {
 	t.Parallel()
 
@@ -106,7 +106,7 @@ func TestGateContractHasEveryReason(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range regexp.MustCompile(`Reason = "(.+?)"`).FindAllStringSubmatch(string(text), -1) {
-			if r := grant.Reason(m[1]); r != vault.Unreachable && r != vault.WrongGate { // only the client gives these
+			if r := grant.Reason(m[1]); r != vault.Unreachable && r != vault.WrongGate { // client-side errors only
 				want[m[1]] = strconv.Itoa(vault.StatusOf(r))
 			}
 		}

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// gateRound is what one client did, and which steps the gate acknowledged: store a file, give a grant, read the file
-// as the shop, and revoke every second grant.
+// gateRound records one round of a client, and which of its steps the gate acknowledged. The steps are: store a file, deposit a
+// grant, read the file as the shop, and in half of the rounds revoke the grant.
 type gateRound struct {
 	file, content         string
 	grant                 grant.Name
@@ -96,8 +96,8 @@ func (c *gateClient) verify(rounds []gateRound) {
 	}
 }
 
-// TestGateSurvivesKills kills a gate at random moments under the writes of several clients. At the end it restores
-// a backup from before all that: the file of revocations must have every revocation, too.
+// TestGateSurvivesKills kills a gate at random moments while several clients write. Finally it restores a backup from before the
+// first write, and checks that the revocation journal still has every acknowledged revocation.
 func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "") // with the default data directory
@@ -109,7 +109,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	var mu sync.Mutex
 	var rounds []gateRound
 
-	// Four clients write until the gate is killed, which happens within 100 ms after the first whole round.
+	// Four clients write until the gate is killed, which happens within 100 ms of the first completed round.
 	for kill := range 8 {
 		var clients sync.WaitGroup
 		whole := make(chan struct{}, 1)
@@ -232,14 +232,14 @@ func TestGateOnAFullDisk(t *testing.T) {
 		t.Error("a full disk refused nothing, so this test shows nothing")
 	}
 
-	// After a restart with free space, all that was acknowledged must be there.
+	// After a restart with free space, every acknowledged write must still be there.
 	f.stop(syscall.SIGKILL)
 	f.check(os.Remove(filler))
 	f.start(flags...)
 	f.check(round(1001))
 	c.verify(append(rounds, fresh...))
 
-	// The gate also comes back without a restart.
+	// The gate also recovers from a full disk without a restart.
 	filler = fillDisk(t, disk, 0)
 	_ = round(1001)
 	f.check(os.Remove(filler))

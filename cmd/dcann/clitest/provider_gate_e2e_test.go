@@ -63,7 +63,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	c.expectShopRead(revoked, grant.Revoked)
 }
 
-// TestGateUnderAServiceManager runs a gate with the environment that its unit gives it.
+// TestGateUnderAServiceManager runs a gate with the environment that its systemd unit provides.
 func TestGateUnderAServiceManager(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
@@ -122,7 +122,8 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		}
 	}
 
-	// An upload in progress finishes despite SIGTERM. The client sends its first byte only when the gate asks for it.
+	// An upload in progress finishes despite SIGTERM. The client sends the body only once the gate requests it, so the first
+	// write proves that the upload has begun.
 	body, sender := io.Pipe()
 	stored := make(chan error)
 	go func() { stored <- c.Put(t.Context(), f.path, "slow", vault.Upload{Body: body, Size: 2 << 20}) }()
@@ -139,7 +140,8 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		t.Error("the ready file is still there")
 	}
 
-	// The watchdog sends SIGABRT. The unit forbids a restart after status 2, with which Go would end.
+	// The watchdog sends SIGABRT, on which a Go program exits with status 2 by default. The unit forbids a restart after status
+	// 2, so its environment must make the gate die by the signal instead.
 	unit := f.expectGate(program.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
@@ -179,7 +181,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	f.expectGate(program.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
 	f.expectGate(program.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 
-	// Each of these settings fails at the start, with the secret in a URL or in the environment.
+	// Each of these configurations makes startup fail, and has the secret in a URL or in the environment.
 	user := "gate:" + secret + "@" + database.Addr().String()
 	for _, args := range [][]string{
 		{"--store", "postgres://" + user + "/gate"},

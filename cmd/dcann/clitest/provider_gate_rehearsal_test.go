@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A rehearsal restores a backup into a scratch directory. The provider can copy a damaged file back from there.
+// A test restore (--rehearse) restores a backup into a scratch directory. From there, the provider can copy the good version of a
+// damaged file.
 func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
@@ -27,11 +28,11 @@ func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 		f.expectGate(program.ExitOK, blob, "file", "damaged", "--scrub")
 		f.expectGate(program.ExitRefused, "no good copy", "backup", "--to", f.file("bad"))
 
-		// A rehearsal reports the damage in the bad backup, and cannot be combined with --migrate.
+		// A test restore reports the damage in the bad backup, and cannot be combined with --migrate.
 		f.expectGate(program.ExitRefused, "damaged files: 1", "restore", "--rehearse", f.file("first"), f.file("bad"))
 		f.expectGate(program.ExitUsage, "leave out --migrate", "restore", "--rehearse", f.file("scratch"), "--migrate", good)
 
-		// A rehearsal must not touch the real store or bucket, so it ignores even malformed settings for them.
+		// A test restore must not touch the real store or bucket, so it ignores even malformed settings for them.
 		f.expectGate(program.ExitOK, "customers: 1; damaged files: 0; damaged rows: 0; later revocations replayed: 1",
 			"restore", "--rehearse", f.file("scratch"), "--store", "malformed", "--bucket", "malformed", good)
 

@@ -29,7 +29,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 
 	f.start()
 	c := f.onboardAlice("")
-	f.check(c.put("large", strings.Repeat("x", 9<<20))) // the upload of the backup then needs its name early
+	f.check(c.put("large", strings.Repeat("x", 9<<20))) // exceeds one part of a multipart upload
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
 
@@ -66,7 +66,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	f.expectGate(program.ExitRefused, "s3:GetObject", "restore", "--identity", f.file("backup-key.txt"), "--data", f.file("other"))
 }
 
-// backUpToBucket adds a destination to the gate's settings, and writes backup-key.txt.
+// backUpToBucket configures the gate to write encrypted backups to the bucket at endpoint, and writes the key to backup-key.txt.
 func (f *gateFixture) backUpToBucket(endpoint string) {
 	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
@@ -80,7 +80,7 @@ func (f *gateFixture) backUpToBucket(endpoint string) {
 		endpoint, identity.Recipient(), strings.TrimPrefix(string(settings), "{")), 0o600))
 }
 
-// typeCommand runs a subcommand of dcann gate as a process, expects a text, and returns all output.
+// runGateProcess runs a subcommand of dcann gate as a process, checks that it succeeds and prints text, and returns all output.
 func (f *gateFixture) typeCommand(line, text string) string {
 	f.t.Helper()
 	cmd := exec.CommandContext(f.t.Context(), "dcann", strings.Fields("gate "+line+" --config gate.yaml")...)

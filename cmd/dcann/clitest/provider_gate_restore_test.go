@@ -36,7 +36,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 
 		restore := func(text string, args ...string) {
 			t.Helper()
-			f.check(os.Remove(f.dataFile("gate.db"))) // as the warning of a pause advises
+			f.check(os.Remove(f.dataFile("gate.db"))) // as the warning about paused grants advises
 			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json"}, args...)...)
 		}
 		f.check(os.RemoveAll(f.dataFile("files")))
@@ -47,7 +47,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		restore("restore again with --accept-journal-copy", dir)
 		restore(`"paused": 1`, dir, "--accept-journal-copy", copied.Add(time.Second).Format(time.RFC3339))
 
-		// Scripts for 0.14.0 name each journal that the list shows.
+		// Scripts written for 0.14.0 pass --replay for each journal that "backup list" prints. That must still work.
 		named := []string{f.mustRun("backup", "list", "--newest", dir)}
 		for line := range strings.Lines(f.mustRun("backup", "list", dir)) {
 			if fields := strings.Fields(line); fields[0] == "journal" {
@@ -63,7 +63,8 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 	})
 }
 
-// A gate with a bucket restores the newest backup, and any other gate the newest with files.
+// A gate that stores files in a bucket restores the newest backup. Any other gate restores the newest backup that includes file
+// contents.
 func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -110,13 +111,13 @@ func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 	})
 }
 
-// The manual leaves these cases to the restore's own words.
+// The manual does not describe these cases, so the restore's messages must explain them.
 func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
 		c := f.onboardAlice("")
-		c.mustDepositGrant() // for the restore to pause
+		c.mustDepositGrant() // a live grant, which the restore will pause
 		f.copyFile("revocations", "older")
 		c.mustRevoke(c.mustDepositGrant())
 
@@ -127,7 +128,7 @@ func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 		f.stop(os.Interrupt)
 		f.expectGate(program.ExitOK, "is passed over, because it lacks the content of files", "restore", "--plan", dir)
 
-		// This directory has no pieces, but a backup with the mark of damage, and a plain copy of the journal.
+		// This directory has no change files, only a backup with the suffix .damaged and a plain copy of the journal.
 		f.check(os.Mkdir(f.file("offsite"), 0o700))
 		damaged := strings.Replace(filepath.Base(backup), ".backup", ".damaged.backup", 1)
 		f.check(os.Link(backup, f.file("offsite/"+damaged)))
@@ -143,7 +144,7 @@ func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 	})
 }
 
-// A script can stop a small gate, restore it and back it up within the second of the journal's last piece.
+// A script can stop a small gate, restore it and back it up again within the same second as the journal's last change file.
 func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -168,7 +169,7 @@ func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	})
 }
 
-// backUpTo runs dcann gate backup in a second of its own, and expects a text.
+// backUpTo waits a second, so that the file gets a new timestamp. It then runs dcann gate backup, and expects text in the output.
 func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
 	f.t.Helper()
 	time.Sleep(time.Second)
@@ -202,11 +203,11 @@ func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
 		f.expectGate(program.ExitOK, "restored", "restore", data, journal, dir)
 		f.start(data, journal)
 		f.backUpTo(dir, "-whole-", "--journal", journal)
-		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins dated at the time of its restore
 		f.client().mustRevoke(name)
 		f.stop(os.Interrupt)
 
-		// Production has the journal's newest whole copy when the drill's timer runs again.
+		// The production gate writes the newest full copy of the journal. Then the test gate's backup timer fires once more.
 		f.start()
 		f.backUpTo(dir, "verified")
 		f.stop(os.Interrupt)
@@ -243,7 +244,7 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 		}
 
 		f.start()
-		for range 3 { // the journal outgrows its lost branch
+		for range 3 { // make the journal longer than it was before the rollback
 			c.mustRevoke(c.mustDepositGrant())
 		}
 		copied := time.Now().Format(time.RFC3339)
@@ -255,7 +256,7 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 		f.expectGate(program.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
 		f.expectGate(program.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
 		f.start("--data", f.file("new"))
-		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins dated at the time of its restore
 		c.expectShopRead(revived, grant.Revoked)
 	})
 }
@@ -279,22 +280,23 @@ func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
 		}
 		f.runLine("gate restore --rehearse ./scratch --unattended %s", dir)
 
-		time.Sleep(61 * time.Minute) // the registry runs meanwhile, so even virtual time is costly
+		time.Sleep(61 * time.Minute) // no longer than needed: the running registry makes virtual time slow
 		expectFailure("the recovery point of the journal")
 
-		pieces, _ := filepath.Glob(dir + "/changes-journal-*")
-		for _, piece := range pieces {
-			f.check(os.Remove(piece))
+		changeFiles, _ := filepath.Glob(dir + "/changes-journal-*")
+		for _, file := range changeFiles {
+			f.check(os.Remove(file))
 		}
 		expectFailure("no usable copy of the journal")
 
-		// The older backup has fewer files, so only the operator may choose it.
+		// The newest backup is damaged. The older one has fewer files, so an unattended run must not fall back to it.
 		f.check(os.Truncate(f.mustRun("backup", "list", "--newest", dir), 200))
 		expectFailure("restores the backup before it")
 	})
 }
 
-// A drill has erased Alice, and copied its journal to production's backups. Production has revoked one of her grants.
+// A gate restored for a test has erased Alice, and has copied its journal into production's backup directory. Production has
+// revoked one of her grants. A restore must replay only production's journal.
 func TestGateRestoreOfUndatedBackupGuessesNoTimeline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -310,11 +312,11 @@ func TestGateRestoreOfUndatedBackupGuessesNoTimeline(t *testing.T) {
 		f.stop(os.Interrupt)
 		own := admin.ReadOrigin(f.file("revocations")).Timeline
 
-		drill := []string{"--data=" + f.file("drill"), "--revocations=" + f.file("drill-journal")}
-		f.expectGate(program.ExitOK, "restored", append([]string{"restore", "--no-changes", backup}, drill...)...)
-		f.start(drill...)
-		f.expectGate(program.ExitOK, "erased", "customer", "erase", "--yes", drill[0], string(f.alice))
-		f.backUpTo(dir, "-whole-", append(drill, "--journal")...)
+		testGate := []string{"--data=" + f.file("drill"), "--revocations=" + f.file("drill-journal")}
+		f.expectGate(program.ExitOK, "restored", append([]string{"restore", "--no-changes", backup}, testGate...)...)
+		f.start(testGate...)
+		f.expectGate(program.ExitOK, "erased", "customer", "erase", "--yes", testGate[0], string(f.alice))
+		f.backUpTo(dir, "-whole-", append(testGate, "--journal")...)
 		f.stop(os.Interrupt)
 
 		restore := func(code int, text string, flags ...string) {

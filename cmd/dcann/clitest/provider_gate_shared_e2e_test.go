@@ -23,7 +23,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 		"--bucket-endpoint", endpoint}
 
 	f := newGateFixture(t, "")                           // with the default data directory
-	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
+	for _, server := range []string{"store", "bucket"} { // check must write no row: the restore below needs an empty database
 		f.expectGate(program.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 

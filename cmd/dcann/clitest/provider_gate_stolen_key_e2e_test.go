@@ -62,8 +62,8 @@ func (f *twoCountries) withPublicStrand(registryURL string) string {
 	return id
 }
 
-// Declaring a sign key stolen voids the provider's acceptances of strands. With a new key, the gate must accept them
-// again by itself, also in a country that is unreachable at first.
+// Declaring a signing key stolen voids the provider's acceptances of strands. With a new key, the gate must accept them again by
+// itself, also in a country that is unreachable at first.
 func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	t.Parallel()
 	f := newTwoCountries(t)
@@ -103,7 +103,8 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	awaitEndpoints(abroad, 1)
 	f.check(v.gate.Load().Close())
 
-	// A minute after a disclosure, a job accepts the strand if necessary. Run those jobs now, so that they cannot help later.
+	// A minute after a strand is disclosed, a job accepts it if necessary. Run those jobs now, so that they cannot mask a failure
+	// later.
 	v.config.Resolver.Now = func() time.Time { return time.Now().Add(time.Minute) }
 	f.start(v)
 	f.check(v.gate.Load().Sweep(t.Context()))
@@ -117,7 +118,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 
-	// With the new key, and xb cut off, the gate can accept only the strand at home.
+	// With the new key, and xb cut off, the gate can accept only the strand in its own country.
 	key, err := wallet.ReadKey(next)
 	f.check(err)
 	v.config.Key = key

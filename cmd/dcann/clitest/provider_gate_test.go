@@ -42,10 +42,10 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 			t.Errorf("a vault full of versions: %v: expected a quota error that says when there is room again", err)
 		}
 
-		f.until(func() error { // a read is counted after its answer
+		f.until(func() error { // a read is counted after its response
 
-			// After the date come: a quota of 5 bytes, no quota of files, 1 place, 1 grant, 1 file, 5 bytes stored and 5
-			// deleted. After the month come its peak (10), and the bytes sent (5) and received (10).
+			// The columns after the date are: a quota of 5 bytes, no file quota, 1 folder, 1 grant, 1 file, 5 bytes stored and 5
+			// deleted. The columns after the month are: peak bytes (10), bytes sent (5) and bytes received (10).
 			row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
 			if _, bill := f.runGate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
 				return errors.New("the bill is\n" + bill)
@@ -80,7 +80,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		writeText(t, f.file("log"), f.log())
 		for _, root := range []string{"data", "revocations", "log", "backup"} {
 			f.check(filepath.WalkDir(f.file(root), func(path string, _ fs.DirEntry, err error) error {
-				content, _ := os.ReadFile(path) // a directory has none
+				content, _ := os.ReadFile(path) // fails for directories
 				for _, trace := range []string{alice, "Anna Berg", "anna@"} {
 					if strings.Contains(string(content), trace) {
 						t.Errorf("%s contains %q after the erasure", path, trace)
@@ -92,8 +92,8 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 	})
 }
 
-// A restore must never bring a revoked grant back. The test backs up a gate with two grants, revokes one, and restores with
-// and without the journal of revocations.
+// A restore must never bring a revoked grant back. The test backs up a gate with two grants, revokes one, and restores with and
+// without the revocation journal.
 func TestGateBackupAndRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -151,7 +151,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 		f.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", backup)
 
 		f.start()
-		testkit.Eventually(t, "the gate warns that its journal is on the disk of its store", func() bool { // its log has a queue
+		testkit.Eventually(t, "the gate warns that its journal is on the disk of its store", func() bool { // logging is asynchronous
 			return strings.Contains(f.log(), "the journal and the store share a disk")
 		})
 		c.expectShopRead(kept, "")
@@ -172,7 +172,8 @@ func TestGateBackupAndRestore(t *testing.T) {
 	})
 }
 
-// A journal that was moved without its setting, or whose disk is not mounted, must not be replaced by an empty one.
+// If the journal was moved without updating the revocations setting, or its disk is not mounted, the gate must not create an
+// empty one.
 func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -199,7 +200,7 @@ func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 		f.start()
 		c := f.onboardAlice("")
 
-		// The only customer leaves, by deleting her place.
+		// The only customer leaves, by deleting their folder.
 		f.check(c.DeletePlace(t.Context(), "purchases", f.path))
 		f.expectGate(program.ExitOK, "active until ", "customer", "list")
 		f.expectGate(program.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// expectFolder lets a holder redeem a code, and expects the files of a folder under a strand.
+// expectFolder redeems an invitation code as holder, and checks that the given strand then serves the file from folder.
 func expectFolder(holder *person, code, strand, folder string) {
 	holder.t.Helper()
 	if shown := holder.mustRun("vault", "join", code); !strings.Contains(shown, " "+strand+"/old.txt") {
@@ -198,7 +198,8 @@ func TestGateFromInitIsRestoredOnNewMachine(t *testing.T) {
 			return p.tryLine("gate promote --config ./vault/gate.yaml --yes") == nil
 		})
 
-		// No journal has the redemption, so the erasure needs the provider's help to find the folder.
+		// The journal that recorded the redeemed invitation is lost, so the provider must add the folder again before erase can
+		// find it.
 		erase := p.words("gate customer erase --config ./vault/gate.yaml --yes %s", passport)
 		p.expectExit(program.ExitOK, `repeat "dcann gate place add"`, erase...)
 		p.runLine("gate place add --config ./vault/gate.yaml %s files accounts/0", passport)
@@ -209,12 +210,12 @@ func TestGateFromInitIsRestoredOnNewMachine(t *testing.T) {
 	})
 }
 
-// The files that a failed run leaves are those of a kill at that moment, because it cleans nothing up.
+// A failed run cleans nothing up, so it leaves the same files as a kill at that moment would.
 func TestInviteResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 
-		// This proxy loses the request, or the response after the gate's commit.
+		// This proxy drops either the request, or the response after the gate has committed.
 		var loses atomic.Value
 		backend := forwardTo("unix", p.file("vault/data/admin.sock"))
 		proxy := unstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -279,12 +280,12 @@ func TestGateReloadsItsSigningKey(t *testing.T) {
 		p.writeFile("vault/sign.pem", textOf(p.file("next.pem")))
 		testkit.Eventually(t, "the gate has the new key", func() bool { return strings.Contains(p.gate.Log(), "signing key changed") })
 		p.runLine("org update --key ./vault/rotation.pem --replace ./next.pem %s", p.id)
-		anna.runLine(addPublic, "after") // the registry refuses an acceptance by the retired key
+		anna.runLine(addPublic, "after") // would fail if the gate signed with the retired key
 	})
 }
 
-// TestProvidersHelpWorksInRealCountry types the indented lines of dcann help providers. A real country has rules for journals
-// and backups that a test country lacks.
+// This test runs the example commands that dcann help providers prints. It uses a real country code, because that enables rules
+// for journals and backups that do not apply in a test country.
 func TestProvidersHelpWorksInRealCountry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
@@ -343,7 +344,7 @@ func TestGateInitRefusesEarlyAndOverwritesNothing(t *testing.T) {
 			}
 		}
 
-		// An interrupted run has all but the settings.
+		// Imitate an interrupted run, which has written every file except the settings.
 		first := c.runLine(gateInit + "--url https://vault.example")
 		c.runLine("config check ./vault/gate.yaml")
 		settings := textOf(c.file("vault/gate.yaml"))

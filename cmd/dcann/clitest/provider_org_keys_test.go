@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A strand resolves to its URL only while the provider's acceptance holds. Replacing and then removing the key that signed it
-// (old.pem, with the id sign-1) keeps the acceptance. Declaring that key stolen voids it.
+// A strand resolves to its URL only while the provider's acceptance is valid. The acceptance survives the replacement and then
+// the removal of the key that signed it (old.pem, with the ID sign-1). Declaring that key stolen voids it.
 func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -47,8 +47,8 @@ func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
 	})
 }
 
-// passport recover removes the keys that --remove names, and says which others stay. The first grant key and auth key have the
-// ids grant-1 and auth-1.
+// passport recover removes the keys named by --remove, and reports which keys remain. The first grant key and auth key have the
+// IDs grant-1 and auth-1.
 func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -56,7 +56,7 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 		id := p.mustRun("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
 			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
 
-		// This is the operation that the recovery undoes: the phone's key drops the stronger one.
+		// The recovery will undo this operation, in which the phone's key removes the stronger rotation key.
 		p.mustRun("passport", "rotate", "--yes", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
 
 		recovery := []string{"passport", "recover", "--yes", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}

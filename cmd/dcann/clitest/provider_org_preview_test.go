@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A destructive change must be spelled out in a direct update, in each step of offline signing, and in the history. The rows
-// build on each other. old.pem has the key id sign-1, and new.pem gets sign-2.
+// A destructive change must be spelled out in a direct update, in each step of offline signing, and in the history. Each case
+// starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -23,7 +23,8 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			{"./d", "--endpoint https://b.example/,https://c.example/", "endpoint https://a.example/ removed"},
 			{"./e", "--name Other", "not active until the new identity is accredited"},
 		} {
-			// A text after "!" must be absent. The registry refuses the direct update, so that the offline steps can make it.
+			// A string that starts with "!" must be absent from the output. The proxy rejects the direct update, so that the
+			// offline steps can make the same change.
 			preview := []string{c.want, "to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
 			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
 			p.runLine("org update DID --yes --key ./owner.pem "+c.flags).expect(program.ExitRefused, preview...)
@@ -37,8 +38,8 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	})
 }
 
-// A key that is replaced offline must not be retired as of the time when the change was prepared, or what it has signed since
-// would be void.
+// A key that is replaced offline must not be retired as of the time when the change was prepared. That would void everything that
+// the key signs before the change is submitted.
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -51,7 +52,8 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
 		p.runLine("strand accept --any-path --key ./old.pem --id p " + customer).expect(program.ExitOK)
 
-		// --send-in dates the signature ahead. The registry refuses nine minutes, and accepts five.
+		// --send-in postdates the signature. The registry rejects a signature nine minutes ahead, and accepts one five minutes
+		// ahead.
 		p.runLine("sign --yes --key ./owner.pem --send-in 9m --out ./later ./change").expect(program.ExitOK)
 		p.runLine("submit ./later").expect(program.ExitRefused, "too early")
 

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// gatelessVault is a provider that accepts strands by hand. It has not got its customers' wallet directories.
+// gatelessVault is a provider without a gate, which accepts strands on the command line. It has no access to its customers'
+// wallet directories.
 type gatelessVault struct {
 	*person
 	id, registryURL string
@@ -38,7 +39,8 @@ func (v *gatelessVault) customer(visibility, path string) (added addedStrand) {
 	return added
 }
 
-// strand returns the arguments of dcann strand accept or withdraw. It lets a second pass, so that statements differ.
+// strand returns the arguments for dcann strand accept or withdraw. It sleeps a second first, so that each statement gets a new
+// timestamp.
 func (v *gatelessVault) strand(verb string, args ...string) []string {
 	time.Sleep(time.Second)
 	return append([]string{"strand", verb, "--key", v.file("Vault sign"), "--provider", v.id}, args...)
@@ -134,14 +136,14 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 		v.expectResult(program.ExitOK, first, v.strand("accept", "--any-path", list)...)
 		v.expectAcceptances(3)
 
-		// The second withdrawal follows a seal so closely that it is not yet published when the list begins.
+		// The second withdrawal comes right after a checkpoint, so it is not yet published when the list is accepted again.
 		withdraw := v.strand("withdraw", "--id=shop")
 		v.mustRun(append(withdraw, byName.ID)...)
 		v.mustRun(append(withdraw, byDigest.ID)...)
 		v.expectExit(program.ExitOK, "no new statement: 1", accept...)
 		v.expectAcceptances(5)
 
-		// The statements of a stolen key are void.
+		// Acceptances signed by a stolen key are void, so all rows need new ones.
 		v.mustRun("key", "new", "--out", v.file("next"))
 		v.mustRun("org", "update", "--yes", "--key", v.file("Vault"), "--stolen", "sign-1", "--sign-key", v.file("next"), v.id)
 		v.expectExit(program.ExitRefused, "3 of 3", v.strand("accept", "--any-path", list)...)

@@ -19,9 +19,9 @@ func TestAuditorExportsLostEntries(t *testing.T) {
 		startCommand(t, e.env, e.words("audit --data ./audit --key ./auditor --name auditor.example --http %s", address)...)
 
 		e.do("xa", replacePhone)
-		time.Sleep(5 * time.Second) // virtual time, in which the auditor sees the update
+		time.Sleep(5 * time.Second) // let the auditor see the update
 		e.restore("xa")
-		time.Sleep(80 * time.Second) // and in which it refreshes the zone
+		time.Sleep(80 * time.Second) // let the auditor refresh the root zone
 
 		response, err := http.Get("http://" + address + "/metrics")
 		if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Each page is opened right after a write is acknowledged: before its checkpoint, and with the version before it in the cache.
+// Each page is opened right after a write is acknowledged, when the write is not yet published and the cache still holds the
+// previous version.
 func TestNodesExplorerAgreesWithItsAPI(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const window = 10 * time.Second

@@ -37,9 +37,9 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		p.runLine(add + " --id recipes --path r --visibility public --provider DID").expect(program.ExitOK)
 		p.runLine(add + " --id films --path f --visibility public --provider " + impostor).expect(program.ExitOK)
 		p.runLine(add + " --id diary --path d --visibility granted --provider DID").expect(program.ExitOK)
-		p.mustRun("prove", passport) // waits until the log has all of that
+		p.mustRun("prove", passport) // waits until these changes are published
 
-		// Each query maps to texts that its page must have. A text after "!" must be absent.
+		// Each query maps to strings that its page must contain. A string that starts with "!" must be absent.
 		for query, want := range map[string][]string{
 			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor", "The provider is awaiting review.",
 				"Operation 3: update", "strands changed", "!diary", "../1.0/identifiers/" + passport},
@@ -57,7 +57,8 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 	})
 }
 
-// explore checks the explorer's page for a search text. A text after "!" must be absent. Tags count as one space.
+// explore searches the explorer for typed, and checks that the page contains each string in want. A string that starts with "!"
+// must be absent. HTML tags are replaced by spaces first.
 func (a *applicants) explore(typed string, want ...string) {
 	a.t.Helper()
 	page := browse(a.t, a.registryProxy.URL+"/explorer/record?id="+url.QueryEscape(typed), nil, http.StatusOK, "")
@@ -70,7 +71,7 @@ func (a *applicants) explore(typed string, want ...string) {
 	}
 }
 
-// Each page is opened right after a change, while the explorer's cache still has the version before it.
+// Each page is opened right after a change, while the explorer's cache still holds the previous version.
 func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const banner = "Not accredited."
@@ -81,7 +82,7 @@ func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 		}
 		expect := func(want ...string) {
 			t.Helper()
-			a.mustRun("prove", id) // waits until the log has the change
+			a.mustRun("prove", id) // waits until the change is published
 			a.explore(id, append(want, "!Status active", "!declined at operation")...)
 		}
 		expect("Status Awaiting review Registry", banner, "(unverified)", "!Registry decision")
@@ -90,7 +91,7 @@ func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
 		expect("Status Declined Reason "+reason, banner)
 
-		// A reason stands only beside its own decision.
+		// The page shows a reason only next to the decision that it was given for.
 		a.update(id, "--name", "Firm")
 		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
 		decide("active", "papers checked")
@@ -131,7 +132,7 @@ func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
 		a.explore("vau", "Vault Two", "!Revoked")
 		a.explore("pending.example", "No results")
 
-		// Any text with the whole identifier leads to the record.
+		// Any search text that contains the full identifier finds the record.
 		for _, pasted := range []string{id + "#sign-1", url.QueryEscape(id), id + "/", `{"id":"` + id + `","seq":1}`,
 			"https://xz.example/explorer/record?id=" + url.QueryEscape(id) + "&before=2", "https://xz.example/v1/records/" + id + "/jwks"} {
 			a.explore(pasted, "Status Revoked")
@@ -206,7 +207,7 @@ func TestExplorerHistoryWritesCountriesInUpperCase(t *testing.T) {
 	})
 }
 
-// A visitor pages through the whole list without a pause.
+// Following the "next" links without a pause must list every organisation, in order.
 func TestExplorerListsOrganisationsByName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -214,7 +215,7 @@ func TestExplorerListsOrganisationsByName(t *testing.T) {
 		var last string
 		for i := range 105 {
 			if i == 100 {
-				time.Sleep(5 * time.Minute) // virtual: an address may create 100 records an hour
+				time.Sleep(5 * time.Minute) // a client may create only 100 records an hour
 			}
 			want = append(want, fmt.Sprintf("Firm %03d", i))
 			last = a.mustRun("org", "create", "--proof-wait", "0", "--rotation", a.file("org.pem"), "--name", want[i], "--role", "recipient")

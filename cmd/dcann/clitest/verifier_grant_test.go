@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// dcann verify checks a grant against the bundle of its passport, through the life of the key that has signed it.
+// dcann verify checks a grant against its passport's bundle. The test repeats the check after the signing key is retired and
+// removed.
 func TestVerifyGrantOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -60,16 +61,16 @@ func TestVerifyGrantOffline(t *testing.T) {
 		verify(huge).expect(program.ExitUsage, "huge.grant is too long for a grant", "!huge.grant: ")
 		verify(p.file("missing.json")).expect(program.ExitUsage, "missing.json", "!missing.json: open")
 
-		// A grant that has expired since passes as of the time of an old bundle.
+		// With --at seal, a grant is checked as of the bundle's time, so it passes even though it has since expired.
 		p.clockOffset = 48 * time.Hour
 		verify("--at", "seal", bundle, file).expect(program.ExitOK, "has signed it", "its key may have been removed since")
 		p.clockOffset = 0
 
-		// Without her bundle, the command says how to get it.
+		// Without the holder's bundle, the command explains how to get it.
 		p.expectExit(program.ExitUsage, "dcann prove "+alice, "verify", file)
 		verify(prove(bob), file).expect(program.ExitUsage, "dcann prove "+alice)
 
-		// A retired key gets a warning, and cannot sign later grants. A removed key counts for nothing.
+		// A retired key causes a warning, and cannot sign later grants. All grants of a removed key are rejected.
 		p.mustRun("passport", "update", "--key", p.file("owner.pem"), "--retire", "grant-1", alice)
 		time.Sleep(2 * time.Minute)
 		verify(prove(alice), file).expect(program.ExitOK, "WARNING    the key grant-1 was retired")

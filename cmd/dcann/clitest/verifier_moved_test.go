@@ -19,7 +19,7 @@ func TestMovedPassportVerifiesOfflineAndInFullCheck(t *testing.T) {
 		verifyIn("xb")
 		e.expectExit(1, "which the trust file does not name", e.words("verify --trust ./trust.txt --at seal ./before.json")...)
 
-		// The passport returns to a country whose first log has ended.
+		// The passport moves back to xa, after a restore there has started a new log.
 		e.backUp("xa")
 		e.restore("xa")
 		e.do("xb", "move --key ./phone --to xa")
@@ -28,7 +28,8 @@ func TestMovedPassportVerifiesOfflineAndInFullCheck(t *testing.T) {
 		check := e.words("cluster check --full --config ./xa/n1/node.yaml --retry 1m")
 		e.expectStdoutContains("1 verified, 0 unverifiable, 0 unchecked", check...)
 
-		// Without the root zone, the node lacks the keys of the former logs.
+		// Without the root zone, the node lacks the keys of the logs that held the passport before, so it cannot check the
+		// record.
 		e.nodes["xa"].Stop(os.Interrupt)
 		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...)
 		e.expectStdoutContains("0 verified, 0 unverifiable, 1 unchecked", check...)

@@ -1,4 +1,4 @@
-// Package attestorcmd is dcann attestor: the settings and the commands around package attestor.
+// Package attestorcmd implements dcann attestor: the settings and commands for the server in package attestor.
 package attestorcmd
 
 import (
@@ -35,7 +35,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Kind is the server.
+// Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
 	Store: accountsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 
@@ -94,7 +94,7 @@ the customer has two linked passports until then.`,
 	})
 }
 
-// role has the attestor's own settings.
+// role holds the settings that are specific to an attestor.
 type role struct {
 	config attestor.Config
 	secret *pemfile.Watched[string] // nil without SecretFile
@@ -142,7 +142,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 		if err != nil {
 			return err
 		}
-		// A browser names its own page in this form.
+		// Normalise the URL as a browser does, so that it matches the URL that the wallet sends.
 		u.Path = cmp.Or(u.Path, "/")
 		u.Host = strings.ToLower(u.Host)
 		c.Wallets[i] = u.String()
@@ -214,7 +214,7 @@ func (r *role) readSecret() (string, error) {
 	return secret, nil
 }
 
-// webURL reads a setting that is a URL. The message leaves it out, since it may hold a password.
+// webURL parses and validates a URL setting. The error omits the value, which may contain a password.
 func webURL(setting, typed string) (*url.URL, error) {
 	text := input.Trim(typed)
 	u, err := url.Parse(text)
@@ -235,7 +235,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 
 	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
 		Help: "Logins by outcome: attested, or the error."}, []string{"result"})
-	logins.WithLabelValues("attested") // these start at 0, so that the first one shows as a rise
+	logins.WithLabelValues("attested") // start at 0, so that the first login shows as an increase
 	logins.WithLabelValues("server_error")
 	env.Metrics.MustRegister(logins)
 
@@ -254,7 +254,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 	if err != nil {
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
-	handler.Refresh(ctx) // so a good start logs no warning
+	handler.Refresh(ctx) // now, so that a healthy start logs no warning
 
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.Link, error) {

@@ -12,9 +12,10 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// readClientKey reads the key of private_key_jwt: a key of dcann key new, or an RSA key, which some providers demand.
+// readClientKey reads the key for private_key_jwt client authentication. It accepts a key from dcann key new, or an RSA key,
+// which some identity providers require.
 func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
-	text, _ := program.ReadText(file, 16<<10) // ReadKey reports a file that cannot be read
+	text, _ := program.ReadText(file, 16<<10) // ReadKey below reports read errors
 	if key, isRSA := parseKey(text).(*rsa.PrivateKey); isRSA {
 		if key.N.BitLen() < 2048 {
 			return nil, fmt.Errorf("the RSA key in %s has %d bits: expected at least 2048", file, key.N.BitLen())
@@ -33,7 +34,7 @@ func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
 	return parseKey(text), err
 }
 
-// parseKey returns the first private key in PEM, or nil. A certificate may stand before it.
+// parseKey returns the first private key in the PEM text, or nil. It skips other blocks, such as certificates.
 func parseKey(text []byte) crypto.Signer {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {

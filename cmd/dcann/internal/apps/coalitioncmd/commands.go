@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// The calls at the operator's socket.
+// Paths on the admin socket.
 const (
 	pathStatus  = "/status"
 	pathPoll    = "/poll"
 	pathPublish = "/publish"
 )
 
-// NewCommand returns dcann coalition, with the operator's commands below it.
+// NewCommand returns dcann coalition and its subcommands.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
@@ -94,7 +94,7 @@ func membersIn(s coalition.Status) (all int) {
 	return all
 }
 
-// warnIfFew warns if a table of n members is of no use, and reports whether it has.
+// warnIfFew warns if n members are too few for any comparison, and reports whether it warned.
 func warnIfFew(a *program.Session, n int) bool {
 	if n < compare.MinGroup {
 		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
@@ -104,7 +104,8 @@ func warnIfFew(a *program.Session, n int) bool {
 	return n < compare.MinGroup
 }
 
-// askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
+// askIfFew prompts before the period's only table is published with too few members. It polls the vaults first for a current
+// count.
 func askIfFew(ctx context.Context, a *program.Session, o *settings.Operator) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {

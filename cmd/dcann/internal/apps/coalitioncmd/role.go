@@ -1,5 +1,5 @@
-// Package coalitioncmd is dcann coalition: the settings and metrics of the server in role.go, and the operator's
-// commands in commands.go.
+// Package coalitioncmd implements dcann coalition. role.go has the server's settings and metrics, and commands.go the admin
+// commands.
 package coalitioncmd
 
 import (
@@ -35,15 +35,15 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Kind is the server.
+// Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
 	Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
 	markerFile   = "published"
-	listTakes    = 5 * time.Minute // for the providers of one country
-	maxProviders = 2000            // of one country
+	listTakes    = 5 * time.Minute // for listing one country's providers
+	maxProviders = 2000            // per country
 )
 
 type role struct {
@@ -106,7 +106,7 @@ func (r *role) Load(*settings.Settings) error {
 	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
 }
 
-// parseQuestions is compare.ParseQuestions with the line of a mistyped member.
+// parseQuestions wraps compare.ParseQuestions, so that the error for a mistyped JSON member includes its line number.
 func parseQuestions(text []byte) (*compare.Questions, error) {
 	q, err := compare.ParseQuestions(text)
 	var written compare.Questions
@@ -118,7 +118,7 @@ func parseQuestions(text []byte) (*compare.Questions, error) {
 	return q, err
 }
 
-// term returns the IRI of a term of the vocabulary.
+// term returns the full IRI of the term that the user typed.
 func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	name, err := v.Term(typed)
 	return prefix + strings.TrimPrefix(name, prefix), err
@@ -126,7 +126,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
 	transport, err := env.Session.Network().Transport()
-	if !r.AllowPrivate { // package company adds localhost, where both parties are of test countries
+	if !r.AllowPrivate { // package company still allows localhost if both parties are in test countries
 		transport, err = env.Session.Network().GuardedTransport()
 	}
 	if err != nil {
@@ -171,7 +171,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		}}, nil
 }
 
-// collect shows the status of a coalition to Prometheus.
+// collect reports the coalition's status as Prometheus metrics.
 func collect(s metric.Scrape, status coalition.Status) {
 	failing := 0
 	for _, gate := range status.Gates {
@@ -206,7 +206,8 @@ func checks(s coalition.Status) readiness.List {
 	}
 }
 
-// providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
+// providers lists the active providers of all countries. The list is unverified, so each provider's record is verified later,
+// before its gate is contacted.
 func providers(ctx context.Context, r *orgserver.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		listed, err := providersIn(ctx, r, country)

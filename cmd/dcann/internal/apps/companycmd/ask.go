@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// askFlags say what a company asks for, in a request or in an offer.
+// askFlags are the flags that describe the access which a company requests, in a request or in an offer.
 type askFlags struct {
 	flags *pflag.FlagSet
 	grant.Ask
@@ -48,20 +48,21 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that receives the response, on your accredited domain")
 }
 
-// signInAlone reports whether the flags ask for a sign-in, and say nothing of a permission.
+// signInAlone reports whether the flags request only a sign-in, and no grant.
 func (r *askFlags) signInAlone() bool {
 	return r.SignIn && !slices.ContainsFunc([]string{"purpose", "class", "shape", "since", "action", "link", "assurance", "life",
 		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
 }
 
-// AddAsk adds the flags that say what a company asks for. The result reads them.
+// AddRequestFlags adds to f the flags that describe the access which a company requests. Call the returned function after parsing
+// to get their values.
 func AddAsk(f *pflag.FlagSet) func() (grant.Ask, error) {
 	r := new(askFlags)
 	r.add(f)
 	return r.ask
 }
 
-// ask returns what the flags ask for. Signing checks the rest.
+// ask converts the flags to a grant.Ask. Most validation happens later, when it is signed.
 func (r *askFlags) ask() (grant.Ask, error) {
 	ask := r.Ask
 	f := r.flags
@@ -123,14 +124,14 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	return ask, nil
 }
 
-// readLinkAsks reads the values of dcann request --link, such as passport:age_over_18,given_name?. Signing checks the claims.
+// readLinkAsks parses the values of --link, such as "passport:age_over_18,given_name?". The claims are validated at signing.
 func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error) {
 	if least != "" && len(values) == 0 {
 		return nil, errtag.Usagef("--assurance applies only to identity links: add --link")
 	}
 
 	for _, value := range values {
-		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?
+		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a trailing ?
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
 			return nil, errtag.Usagef("--link: %v", err)

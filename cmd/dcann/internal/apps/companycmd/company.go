@@ -29,7 +29,7 @@ func (a *companyOptions) addKeyFlags(c *cobra.Command) {
 	a.session.Zone.Add(c.Flags())
 }
 
-// addVaultFlags completes a command that reaches a vault. c must have its RunE.
+// addVaultFlags adds the flags of a command that contacts a vault, and returns c. c.RunE must already be set.
 func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
 	a.addKeyFlags(c)
 	c.Flags().BoolVar(&a.private, "allow-private", false, "allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
@@ -48,7 +48,7 @@ func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
-// withCompany calls run with a client that signs as the company id. replaced is its Options.OnReplaced, and can be nil.
+// withCompany calls run with a client that signs as the company id. replaced becomes company.Options.OnReplaced, and may be nil.
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().Key(a.keyFile)
@@ -79,8 +79,8 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	return run(c)
 }
 
-// withGrant calls run with the newest grant in the file, and with a client of its grantee. If the grant is replaced
-// meanwhile, its successor is added to the file.
+// withGrant calls run with the newest grant in the grant file, and with a client for that grant's company. If the grant is
+// replaced during the call, its successor is appended to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
 	saved, err := program.ReadText(file, program.MaxGrantFile)
@@ -113,7 +113,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
 }
 
-// withAccess is withGrant for a grant that must not have ended.
+// withAccess is like withGrant, but resumes access under the grant, and so fails if the grant has ended.
 func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access) error) error {
 	return a.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
 		access, err := c.Resume(ctx, g)

@@ -1,2 +1,2 @@
-// Package companycmd has a company's commands: request, fetch, token, vocabulary, and publishing offers.
+// Package companycmd implements a company's commands: request, fetch, token, vocabulary and offer.
 package companycmd

@@ -26,7 +26,7 @@ import (
 // fileURL returns the URL of a file in the strand at location.
 func fileURL(location, name string) string { return location + (&url.URL{Path: name}).EscapedPath() }
 
-// onlyLocation returns the location of a grant for one strand. instead says what to type if the grant has several.
+// onlyLocation returns the location of the grant's only strand. If there are several, the error includes the advice in instead.
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {
@@ -117,7 +117,7 @@ func runFetchGet(ctx context.Context, opts *fetchGetOptions) error {
 	})
 }
 
-// printFile copies a file to the output. The vault may be silent for --timeout at a time.
+// printFile copies a file from the vault to the output. It fails if the download stalls for longer than --timeout.
 func printFile(ctx context.Context, s *program.Session, access *company.Access, address string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -127,7 +127,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	transport := stall.Idle{Next: access.Client().Transport, Limit: s.Timeout,
 		Broken:  func(_ string, err error) error { return unreached(err) },
 		Stalled: fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
-	answer, err := transport.RoundTrip(r) // the client would put the URL into each error
+	answer, err := transport.RoundTrip(r) // http.Client would add the URL to every error
 	if err != nil {
 		return unreached(err)
 	}
@@ -139,7 +139,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	return s.PrintContent(answer.Body)
 }
 
-// unreached gives a network error the reason vault.Unreachable. An error that has a reason keeps it.
+// asUnreachable gives a network error the reason vault.Unreachable, unless it already has a reason.
 func unreached(err error) error {
 	if grant.ReasonOf(err) != "" {
 		return err

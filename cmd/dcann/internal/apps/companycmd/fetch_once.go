@@ -20,7 +20,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// appendNote lies beside the grant's file from before an append until its result is known.
+// appendNote records an append whose result is not known yet. It is saved next to the grant file before the upload, and deleted
+// once the vault has responded.
 type appendNote struct {
 	Provider registry.ID `json:"provider"`
 	Grant    grant.Name  `json:"grant"`
@@ -28,7 +29,7 @@ type appendNote struct {
 	Sent     time.Time   `json:"sent"`
 }
 
-// appendOnce appends a file, unless the vault's receipts show that an earlier command without an answer has done so.
+// appendOnce appends a file, unless the vault's receipts show that an earlier run, which got no response, already appended it.
 func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Company, access *company.Access, location string,
 	u vault.Upload) (*grant.Receipt, error) {
 	digest, err := digestOf(&u)
@@ -43,7 +44,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	}
 	if found {
 		opts.session.Say("an earlier command has added this file already")
-		_ = hostfs.Remove(path) // the file is added all the same
+		_ = hostfs.Remove(path) // the append has succeeded regardless
 		return r, nil
 	}
 
@@ -52,7 +53,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 		return nil, err
 	}
 	advice := "look at dcann fetch receipts before you try again"
-	if digest != "" && durable.Replace(path, note, 0o600) == nil { // the grant may come from a pipe, or a read-only directory
+	if digest != "" && durable.Replace(path, note, 0o600) == nil { // fails for a pipe or a read-only directory
 		advice = "rerunning the command adds it only if it is missing"
 	}
 
@@ -60,11 +61,11 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	if err != nil && !vault.Refused(err) {
 		return nil, fmt.Errorf("%w. The file may have been added: %s", err, advice)
 	}
-	_ = hostfs.Remove(path) // there may be none
+	_ = hostfs.Remove(path) // the note may not exist
 	return r, err
 }
 
-// settleAppend looks for the receipt of the append that is noted at path, if one is.
+// findAppendReceipt reads the appendNote at path, if there is one, and searches the vault's receipts for that append.
 func settleAppend(ctx context.Context, c *company.Company, path string, digest registry.Digest) (_ *grant.Receipt, found bool, _ error) {
 	text, err := hostfs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -92,7 +93,8 @@ func settleAppend(ctx context.Context, c *company.Company, path string, digest r
 	return nil, false, nil
 }
 
-// digestOf returns the digest of an upload, and leaves its body readable. It is empty for a stream of more than maxAppended.
+// digestOf returns the digest of an upload, and leaves u.Body readable from the start. The digest is empty for a stream that is
+// longer than maxAppended.
 func digestOf(u *vault.Upload) (registry.Digest, error) {
 	if file, ok := u.Body.(io.ReaderAt); ok && u.Size >= 0 {
 		hash := sha256.New()

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// receiptLine is a verified receipt as a company's commands print it.
+// receiptLine is the output format of a verified receipt.
 type receiptLine struct {
 	grant.ReceiptContent
 	Receipt string `json:"receipt"`

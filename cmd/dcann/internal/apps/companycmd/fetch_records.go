@@ -97,7 +97,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		}
 
 		if failed == nil {
-			failed = write(&company.RecordFile{}) // a table without rows has its header
+			failed = write(&company.RecordFile{}) // writes the CSV header if there were no rows
 		}
 		if failed == nil || records+bad > 0 {
 			s.Say("records: %d; bad lines skipped: %d; repeated lines skipped: %d", records, bad, repeated)
@@ -106,10 +106,10 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	})
 }
 
-// maxAppended is the size in bytes of the largest file whose records one command appends.
+// maxAppended limits, in bytes, how much input dcann fetch append holds in memory.
 const maxAppended = 64 << 20
 
-// appendRecords is dcann fetch append with --shape.
+// appendRecords implements dcann fetch append --shape.
 func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
 		return errtag.Usagef("--location and --type cannot be used with --shape, " +
@@ -138,7 +138,7 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	})
 }
 
-// readRecords returns the lines of a file, or of standard input for "-", if each has the shape.
+// readRecords returns the non-empty lines of a file, or of standard input for "-". It fails if a line does not match the shape.
 func readRecords(ctx context.Context, s *program.Session, sh shape.Shape, file string) (records [][]byte, err error) {
 	var text []byte
 	if file == "-" {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NewOfferCommand returns dcann offer, with the commands of a company.
+// NewOfferCommand returns dcann offer with the subcommands for companies.
 func NewOfferCommand(s *program.Session) *cobra.Command {
 	return cli.Group("offer", "publish offers as a company, or find and accept them as a holder",
 		`An offer is a public request for data that says what the holder gets in return. A company serves its
@@ -115,7 +115,7 @@ func editOffers(s *program.Session, path string, edit func(*offers.File) error) 
 	return showOfferFile(s, f)
 }
 
-// editExistingOffers is editOffers, but creates no file.
+// editExistingOffers is like editOffers, but fails if the file does not exist.
 func editExistingOffers(s *program.Session, path string, edit func(*offers.File) error) error {
 	if _, err := os.Stat(path); err != nil {
 		return errtag.Usagef("--file: %v", err)
@@ -123,7 +123,7 @@ func editExistingOffers(s *program.Session, path string, edit func(*offers.File)
 	return editOffers(s, path, edit)
 }
 
-// shownOffer is a line of a company's file, as commands show it.
+// shownOffer is the output format of one line of an offers file.
 type shownOffer struct {
 	Line    int       `json:"line"`
 	Status  string    `json:"status"` // live, expired or refused

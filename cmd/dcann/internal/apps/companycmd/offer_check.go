@@ -67,14 +67,15 @@ func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 	return errors.Join(showOfferLines(s, lines), refused)
 }
 
-// servedOffers returns a company's proved record and its offers. It reads them from path, or else from its domain.
+// servedOffers returns a company's verified record and its offers file. It reads the file from path if that is set, and otherwise
+// fetches it from the company's domain.
 func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
 	party, err := provedCompany(ctx, s, id)
 	if err != nil {
 		return party, nil, err
 	}
 	if path != "" {
-		file, err := program.ReadAtMost(path, grant.MaxOfferFile) // byte for byte, as a host gets it
+		file, err := program.ReadAtMost(path, grant.MaxOfferFile) // unmodified, as a wallet host would get it
 		return party, file, err
 	}
 

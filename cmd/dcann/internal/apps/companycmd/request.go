@@ -69,12 +69,12 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
 	}
 	alone := c.RunE
 	cli.Required(c, "purpose", "life")
-	withPermission := c.RunE
+	withGrantFlags := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if opts.signInAlone() {
 			return alone(c, args)
 		}
-		return withPermission(c, args)
+		return withGrantFlags(c, args)
 	}
 	cli.Required(c, "key", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)

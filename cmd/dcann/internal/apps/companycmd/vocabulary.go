@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// termView is a class or a purpose.
+// termView is the output format of a data class or a purpose.
 type termView struct {
 	Kind    input.Vocabulary `json:"kind"`
 	Name    string           `json:"name"`

@@ -1,5 +1,5 @@
-// Package connectorcmd is dcann connector: its settings (settings.go), its role in the servers' runtime (role.go), and the
-// commands below it.
+// Package connectorcmd implements dcann connector and its subcommands. settings.go has the settings, and role.go starts the
+// server.
 package connectorcmd
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// Kind is the server.
+// Kind describes the connector server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
 	Secrets: true, Backups: true, Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
 

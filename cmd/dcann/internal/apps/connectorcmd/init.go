@@ -107,7 +107,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	}
 
 	if id == "" {
-		// The outbox keeps the operation until this command has succeeded. So a repeated command gets the same identifier.
+		// The outbox keeps the signed operation until this command succeeds, so a rerun gets the same identifier.
 		company := &registry.Record{Roles: []registry.Role{registry.RoleRecipient}, Uses: uses}
 		if id, err = o.dir.Register(ctx, company, o.name, settings.URL, o.rotation); err != nil {
 			return err
@@ -131,7 +131,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	return o.report(record, settings, uses)
 }
 
-// read checks the text of the settings as the connector will. The identifier is empty if they have none yet.
+// read parses and validates the settings text as the connector will. id is empty if the settings name no company yet.
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
 	s := Kind.Share(o.session, nil)
 	r := roleOf(s)
@@ -144,7 +144,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	if typed := s.Flags.Lookup("company").Value.String(); typed != "" {
 		id, err = input.ID(typed)
 		checked = id
-	} else { // only the country matters to the checks
+	} else { // validate with a dummy identifier, since only its country matters
 		var country registry.Country
 		country, err = o.dir.Country(ctx, "")
 		checked = registry.ID("did:dcann:" + string(country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")
@@ -163,7 +163,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	return id, r.settings, nil
 }
 
-// usesOf returns one use for each purpose, with the classes of all its scopes. A login may ask for them together.
+// usesOf returns one use per purpose, with the classes of all scopes for that purpose, because a login may request them together.
 func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	classes := map[string][]string{}
 	for name := range s.Scopes {
@@ -180,7 +180,7 @@ func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	return uses, nil
 }
 
-// uncovered returns the needed uses that none of have covers. It ignores bounds.
+// uncovered returns the uses in needed that no use in have covers. It compares only purposes and classes, not bounds.
 func uncovered(needed, have []registry.Purpose) []registry.Purpose {
 	return slices.DeleteFunc(slices.Clone(needed), func(n registry.Purpose) bool {
 		return slices.ContainsFunc(have, func(h registry.Purpose) bool {
@@ -196,7 +196,7 @@ type listed struct {
 	Uses   []registry.Purpose `json:"uses"`
 }
 
-// complete adds the uses that the company's record lacks, and returns the record.
+// complete adds any missing uses to the company's record, and returns the record.
 func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []registry.Purpose) (wire.Record, error) {
 	r, err := o.dir.Record(ctx, id, registry.RoleRecipient)
 	var has listed
@@ -218,7 +218,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	change.KeyFile = o.rotation
 	add := func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
-		d.Record.Uses = append(d.Record.Uses, uncovered(uses, d.Record.Uses)...) // the others stay accredited
+		d.Record.Uses = append(d.Record.Uses, uncovered(uses, d.Record.Uses)...) // existing uses stay accredited
 		return d, nil
 	}
 	if _, _, err := change.Submit(ctx, add); err != nil {
@@ -227,7 +227,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	return o.dir.Record(ctx, id, registry.RoleRecipient)
 }
 
-// report says what is still to do.
+// report prints the company's status and the remaining setup steps.
 func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registry.Purpose) error {
 	var has listed
 	issuer, err := url.Parse(s.URL)

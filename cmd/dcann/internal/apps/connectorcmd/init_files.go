@@ -24,14 +24,14 @@ import (
 //go:embed settings.tmpl
 var settingsTemplate string
 
-// noCompany stands in the first settings until the company is registered.
+// noCompany is the placeholder line in newly generated settings, which is replaced once the company is registered.
 const noCompany = `company: ""`
 
-// datedScopes are the scopes that init offers beside those of OpenID Connect, with their shapes.
+// datedScopes maps the scopes that init offers in addition to the standard OpenID Connect ones to their shapes.
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 
-// firstSettings are the flags that only go into a new file. settings.tmpl reads the exported fields.
+// firstSettings holds the flags that apply only when init creates the settings file. settings.tmpl reads the exported fields.
 type firstSettings struct {
 	Company, SignKey, URL, Webhook, Purpose, Life, Retention string
 	Scopes, RedirectURIs                                     []string
@@ -42,10 +42,10 @@ type firstSettings struct {
 	HTTP    string
 	Epoch   uint64
 	Wallets map[string]string
-	Shapes  map[string]string // of scopes
-	Trust   map[string]any    // the settings that say whom the connector believes
+	Shapes  map[string]string // shape by scope
+	Trust   map[string]any    // the trust file or root zone settings
 
-	names []string // of the flags
+	names []string // names of these flags
 }
 
 func (s *firstSettings) add(to *pflag.FlagSet) {
@@ -66,7 +66,8 @@ func (s *firstSettings) add(to *pflag.FlagSet) {
 	to.AddFlagSet(f)
 }
 
-// draft returns the text of new settings, and writes the files that they name. It keeps those of an earlier try.
+// draft returns the text of a new settings file, and creates the keys and secrets that it refers to. It keeps any files that an
+// earlier attempt created.
 func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	s := &o.first
 	switch {
@@ -108,16 +109,16 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	return orginit.Render(settingsTemplate, s)
 }
 
-// BehindProxy reports whether browsers reach the connector by way of a proxy, as they do in production.
+// BehindProxy reports whether browsers reach the connector through a reverse proxy, as they do in production.
 func (s firstSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "https://") }
 
-// derive sets the fields that follow from the flags.
+// derive validates the flags, and computes the remaining fields from them.
 func (s *firstSettings) derive() (err error) {
 	s.URL = strings.TrimSuffix(input.Trim(s.URL), "/")
 	s.HTTP = Kind.HTTP
 	s.Shapes = datedScopes
 	s.Wallets = map[string]string{}
-	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local { // no proxy stands in between
+	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local { // no reverse proxy, so listen on that port
 		port, _, _ = strings.Cut(port, "/")
 		s.HTTP = "127.0.0.1:" + port
 	}
@@ -150,7 +151,7 @@ func (s *firstSettings) derive() (err error) {
 	return nil
 }
 
-// adopt takes the key and the epoch of a company that is registered already.
+// adopt fills in the signing key's path and the epoch for a company that is already registered.
 func (o *initOptions) adopt(ctx context.Context) error {
 	s := &o.first
 	id, err := program.ParseID(s.Company)

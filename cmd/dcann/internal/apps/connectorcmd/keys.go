@@ -16,7 +16,7 @@ import (
 
 const pathRotateKeys = "/v1/rotate-keys"
 
-// serveRotateKeys answers at the operator's socket.
+// serveRotateKeys returns the admin socket handler that replaces the login keys.
 func serveRotateKeys(p *login.Provider) http.Handler {
 	return adminrpc.Handle(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/metric"
 )
 
-// metrics shows the numbers of a connector to Prometheus (docs/reference/metrics.md).
+// metrics reports the connector's statistics as Prometheus metrics (docs/reference/metrics.md).
 func metrics(c *connector.Connector) metric.Func {
 	return func(s metric.Scrape) {
 		l := c.Login.Stats()

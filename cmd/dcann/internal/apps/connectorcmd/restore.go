@@ -114,7 +114,8 @@ func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) 
 	return restored, nil
 }
 
-// announceContacts says whom the restored connector will call. It cannot find out whether the original still runs.
+// announceContacts lists the webhooks and vaults that the restored connector will call. It always warns, because it cannot detect
+// whether the original connector is still running.
 func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Rows) {
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
@@ -145,8 +146,8 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	}
 }
 
-// webhookOrigins returns the scheme and host of each application's webhook. The rest of a URL may be secret. known is false if
-// the settings of applications are missing or invalid, which stops no restore.
+// webhookOrigins returns the scheme and host of each application's webhook URL, whose other parts may be secret. known is false
+// if the applications setting is missing or invalid, which must not fail a restore.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {
@@ -166,7 +167,7 @@ func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	return origins, true
 }
 
-// rehearse restores into a database file in dir, whatever store the settings name, and checks the rows.
+// runTestRestore restores the backup into a database file in dir, ignoring the store setting, and verifies the rows.
 func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none backups.Findings, err error) {
 	rows, err := openRows(ctx, "", dir)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 const rowsFile = "connector.db"
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, err error) {
-	settings.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
+	settings.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
@@ -98,10 +98,10 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 		}}, nil
 }
 
-// openRows opens the store. The caller has locked data.
+// openRows opens the store. The caller must hold the lock on the data directory.
 func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 	path := filepath.Join(data, rowsFile)
-	if _, err := os.Stat(path); err == nil && store != "" { // all its customers would seem to be gone
+	if _, err := os.Stat(path); err == nil && store != "" { // --store would hide the local customers
 		return nil, errtag.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)

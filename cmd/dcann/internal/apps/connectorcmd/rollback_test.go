@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// backedUpStore is a store with its backup-dir, in virtual time.
+// backedUpStore is a connector's store and its backup directory, for tests in virtual time.
 type backedUpStore struct {
 	t        *testing.T
 	rows     storage.Rows
@@ -44,7 +44,7 @@ func (s backedUpStore) start(data string) *rollbackCheck {
 	return (&role{store: s.url}).newRollbackCheck(s.t.Context(), env, s.rows, lastbackup.Open(data))
 }
 
-// addFile adds a backup that the store does not record, and returns its name.
+// addFile creates an empty backup file without recording it in the store, and returns its name.
 func (s backedUpStore) addFile(of *rollbackCheck) string {
 	name := "connector-example-" + time.Now().UTC().Format("20060102T150405Z") + "-" + of.runs.Last().Timeline + ".backup"
 	rogue.Must(0, os.WriteFile(filepath.Join(s.dir, name), nil, 0o600))
@@ -75,7 +75,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 func TestSharedStoreIsHeldOnlyBehindBackups(t *testing.T) {
 	for _, row := range []struct {
 		name                string
-		lostOwn, lostOthers bool // the backups that the store is rolled back behind
+		lostOwn, lostOthers bool // whose latest backup the rollback undoes
 		isHeld              bool
 	}{
 		{name: "healthy"},

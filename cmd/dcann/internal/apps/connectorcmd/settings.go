@@ -29,7 +29,7 @@ const (
 	minSecret  = 24 // characters
 )
 
-// role has the connector's own settings.
+// role holds the settings that are specific to a connector.
 type role struct {
 	settings   connector.Settings // complete after Load
 	api, store string
@@ -88,7 +88,7 @@ func (r *role) Load(s *settings.Settings) error {
 	return r.settings.Check(id)
 }
 
-// readTrees reads the settings that are mappings, and the files that they name.
+// readTrees parses the settings whose values are YAML mappings, and reads the files that they refer to.
 func (r *role) readTrees() error {
 	r.settings.Scopes = login.Scopes{}
 	for _, part := range []struct {
@@ -128,13 +128,13 @@ func (r *role) addScope(e settings.Entry) error {
 	}
 
 	if shape, ok := login.StandardShapes[e.Name]; ok && !f.Changed("shape") {
-		_ = f.Set("shape", shape) // any text is valid
+		_ = f.Set("shape", shape) // cannot fail
 	}
 	ownUse := f.Changed("action") || f.Changed("frequency")
 	if err := r.defaults.Apply(f); err != nil {
 		return fmt.Errorf("scope-defaults: %w", err)
 	}
-	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // these two defaults do not apply to links alone
+	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // a links-only scope ignores the default action and frequency
 		f.Lookup("action").Changed = false
 		f.Lookup("frequency").Changed = false
 	}
@@ -154,7 +154,7 @@ func (r *role) addScope(e settings.Entry) error {
 	return nil
 }
 
-// parseApplication reads the settings of an application. Only the returned functions open the files of its secrets.
+// parseApplication parses an application's settings. Secret files are not read until the returned functions are called.
 func parseApplication(e settings.Entry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
 	a.ID = e.Name
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -203,7 +203,8 @@ func (r *role) addApplication(e settings.Entry) error {
 	return nil
 }
 
-// addSecret adds the settings NAME and NAME-file. The result returns their secrets, one of each line: at most two.
+// addSecret adds the settings NAME and NAME-file to f. The returned function reads the secrets from whichever is set: one per
+// line, and at most two.
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")

@@ -1,4 +1,4 @@
-// Package democmd is dcann demo. Package demo has its stories.
+// Package democmd implements dcann demo. The scenarios are in package demo.
 package democmd
 
 import (
@@ -73,7 +73,8 @@ No data leaves this machine, and nothing is kept without --data.`,
 	return c
 }
 
-// serverVariables returns the environment of the demo's servers. The settings of this process are not meant for them.
+// serverVariables returns the environment for the demo's servers: that of this process, without DCANN_ variables and
+// NOTIFY_SOCKET.
 func serverVariables(s *program.Session) (env []string) {
 	for name, value := range s.Env {
 		if !strings.HasPrefix(name, program.VariablePrefix) && name != "NOTIFY_SOCKET" {

@@ -85,7 +85,7 @@ func (r *report) add(server, test, note string, err error) {
 	*r = append(*r, f)
 }
 
-// addSettings adds what a store says of its server's settings.
+// addSettings adds the store's check of its server's configuration, if the store implements storage.Checker.
 func (r *report) addSettings(ctx context.Context, server string, store any) {
 	if checker, ok := store.(storage.Checker); ok {
 		warnings, err := checker.Check(ctx)
@@ -101,7 +101,7 @@ func (r report) print(w io.Writer) {
 	_ = table.Flush() // Show returns the error of w
 }
 
-// try tests each store that is on another server.
+// try tests each configured remote store: the database, the bucket and the upstream.
 func (s *storeSettings) try(ctx context.Context) (r report) {
 	open := new(stores)
 	defer open.close()
@@ -135,7 +135,8 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 	return r
 }
 
-// tryRows deletes its row in the same transaction, so that no backup or restore ever meets it.
+// tryRows writes a test row and reads it back. It deletes the row in the same transaction, so that no backup or restore can see
+// it.
 func tryRows(ctx context.Context, rows storage.Rows) error {
 	key := "check/" + rand.Text()
 	return rows.Update(ctx, func(tx storage.Tx) error {
@@ -152,7 +153,7 @@ func tryRows(ctx context.Context, rows storage.Rows) error {
 	})
 }
 
-// tryBlobs writes enough bytes for an upload in several parts.
+// tryBlobs writes a test blob, reads it back and deletes it. The blob is large enough to need a multipart upload.
 func tryBlobs(ctx context.Context, blobs storage.Blobs) (err error) {
 	name := strings.ToLower(rand.Text()[:26])
 	content := bytes.Repeat([]byte(name), 9<<20/len(name))

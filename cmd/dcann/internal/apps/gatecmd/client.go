@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 )
 
-// operator calls a running gate at its operator's socket.
+// operator is a client for a running gate's admin socket.
 type operator struct {
 	*program.Session
 	client adminrpc.Client
@@ -25,25 +25,25 @@ func newOperator(a *program.Session, o *settings.Operator) *operator {
 	return &operator{a, o.Client}
 }
 
-// send makes a call, and returns its response, which the caller closes.
+// send sends a request and returns the streamed response, which the caller must close.
 func (o *operator) send(ctx context.Context, path string, in admin.Call) (*adminrpc.Response, error) {
 	res, err := o.client.Stream(ctx, http.MethodPost, path, in)
 	return res, program.ConfigError(err)
 }
 
-// call makes a call that --timeout limits, and decodes its response into out, which may be nil.
+// call sends a request, limited by --timeout, and decodes the response into out, which may be nil.
 func (o *operator) call(ctx context.Context, path string, in admin.Call, out any) error {
 	limited := o.client
 	limited.Timeout = o.Timeout
 	return program.ConfigError(limited.Call(ctx, http.MethodPost, path, in, out))
 }
 
-// longCall is a call that may take any time while the gate is alive.
+// longCall is like call, but waits for as long as the gate is alive.
 func (o *operator) longCall(ctx context.Context, path string, in admin.Call, out any) error {
 	return program.ConfigError(o.client.Call(ctx, http.MethodPost, path, in, out))
 }
 
-// readArray calls fn for each element of a JSON array, as soon as it has arrived.
+// readArray calls fn for each element of a JSON array as it arrives.
 func readArray[V any](r io.Reader, fn func(V)) error {
 	in := jsontext.NewDecoder(r)
 	first, err := in.ReadToken()
@@ -62,6 +62,6 @@ func readArray[V any](r io.Reader, fn func(V)) error {
 		fn(v)
 	}
 
-	_, err = io.Copy(io.Discard, r) // a failure may follow in the trailer
+	_, err = io.Copy(io.Discard, r) // the HTTP trailer may report an error
 	return err
 }

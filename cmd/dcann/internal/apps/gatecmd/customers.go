@@ -29,7 +29,7 @@ func newCustomerCommand(a *program.Session) *cobra.Command {
 	return c
 }
 
-// ofCustomer completes a command whose argument is a passport.
+// passportCommand is like adminCommand, for a command whose only argument is a passport identifier.
 func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
 	c.Args = cli.Exactly("PASSPORT")
 	c.Example = cmp.Or(c.Example, "  dcann gate customer "+c.Name()+" --config gate.yaml did:dcann:fr:b…")
@@ -42,7 +42,7 @@ func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, 
 	})
 }
 
-// writeCSV writes rows, of which the first is the header. No cell becomes a spreadsheet's formula.
+// writeCSV writes rows as CSV, with rows[0] as the header. It escapes cells that a spreadsheet would run as formulas.
 func writeCSV(a *program.Session, rows [][]string) error {
 	out := table.NewWriter(a.Stdout, "", rows[0], nil)
 	if a.PrintsToTerminal() {
@@ -119,8 +119,8 @@ to 100 per second. With --retry, the listing resumes after a gate restart.`,
 	})
 }
 
-// fetchCustomers returns the whole list or an error, so that no bill is made from a part. A long list takes over an hour. So
-// if the answer breaks off after it has brought some customers, fetchCustomers asks for the rest.
+// fetchCustomers returns either the complete customer list or an error, so that nobody bills from a partial list. A long list
+// takes over an hour, so if the response breaks off after some customers, fetchCustomers requests the rest.
 func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Customer, error) {
 	progress := o.Progress("customers")
 	defer progress.End()
@@ -168,7 +168,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	})
 }
 
-// describeStatus adds the day on which a customer has left.
+// describeStatus returns the customer's status, with the date of departure if they have left.
 func describeStatus(c gate.Customer) string {
 	word := map[string]string{"active": " until ", "left": " on "}[c.Status]
 	if word == "" || len(c.Away) == 0 {
@@ -254,7 +254,7 @@ stores quotas, but does not enforce them.`,
 	})
 }
 
-// confirmDeletion asks before a customer's data is destroyed.
+// confirmDeletion prompts for confirmation before a customer's data is deleted.
 func confirmDeletion(ctx context.Context, a *program.Session, of gate.Customer, question string) error {
 	lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 	if of.Status == "" {

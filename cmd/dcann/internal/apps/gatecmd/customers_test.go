@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// breakingGate answers a list of customers with the text for its argument "after", and breaks off where that ends.
+// breakingGate starts a fake gate that responds to a customer list request with answers[After]. If that text is an incomplete
+// JSON array, the gate then aborts the connection.
 func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	dir, err := os.MkdirTemp("", "gate") // the path of a socket must be short
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package gatecmd is dcann gate: the role of package gate in the runtime of package server, and the provider's commands.
+// Package gatecmd implements dcann gate, which runs package gate as a server, and the provider's admin commands.
 //
-// settings.go has the flags, stores.go opens what they name, and run.go opens the gate. The
-// provider's commands (commands.go, backup.go) reach a running gate through its operator's socket, which package admin serves.
+// settings.go has the flags, stores.go opens the configured stores, and run.go starts the gate. The admin commands (commands.go,
+// backup.go) call a running gate through its admin socket, which package admin serves.
 package gatecmd

@@ -44,10 +44,10 @@ rerun.`,
 			return err
 		}
 		if len(found) == 0 {
-			var hers []gate.Orphan
-			// If this listing fails, that of the erase may still find files and delete them.
-			if err := o.longCall(ctx, admin.PathOrphans, admin.Call{Passport: id, Quick: true}, &hers); err != nil || len(hers) > 0 {
-				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
+			var orphans []gate.Orphan
+			// Prompt even if this listing fails, because the erase may still find orphaned files and delete them.
+			if err := o.longCall(ctx, admin.PathOrphans, admin.Call{Passport: id, Quick: true}, &orphans); err != nil || len(orphans) > 0 {
+				found = []gate.Customer{{Passport: id, Files: int64(len(orphans))}}
 			}
 		}
 		if len(found) > 0 {

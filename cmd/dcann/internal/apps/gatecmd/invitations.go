@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// addProfileFlags adds the flags for a customer's profile. The result returns those that were given.
+// addProfileFlags adds the flags for a customer's profile. The returned function yields the values of the flags that the user
+// set.
 func addProfileFlags(c *cobra.Command) func() admin.ProfileChanges {
 	var t gate.Profile
 	f := c.Flags()
@@ -39,7 +40,7 @@ func given[V any](changed bool, v *V) *V {
 	return nil
 }
 
-// describeQuota returns "" for the gate's quota.
+// describeQuota formats a customer's quota. It returns "" if the gate's default applies.
 func describeQuota(t gate.Profile) string {
 	var parts []string
 	if t.QuotaBytes != 0 {

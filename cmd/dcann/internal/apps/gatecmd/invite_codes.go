@@ -17,19 +17,19 @@ import (
 	"github.com/dcann/dcann/internal/table"
 )
 
-// codeFile is the output of dcann gate invite with a list. It is the only copy of the codes, so it only ever grows.
+// codeFile is the --out file of dcann gate invite with a list. It holds the only copy of the codes, so it is append-only.
 //
-// The command chooses the codes' secrets, and saves each batch in a second file before the gate sees it. After a kill between
-// the gate's commit and the append, the next run asks the gate which of those it has issued.
+// The command generates the codes' secrets itself, and saves each batch in a .pending file before sending it to the gate. If the
+// command is killed between the gate's commit and the append, the next run asks the gate which of those codes it issued.
 type codeFile struct {
 	file    *os.File
 	list    *table.Table
 	pending pendingBatch
 
-	hadCodes bool // before this run
+	hadCodes bool // the file had codes before this run
 }
 
-// pendingBatch is saved with gob, because JSON cannot hold cells that are not UTF-8.
+// pendingBatch is the content of the .pending file. It uses gob, because JSON cannot hold cells that are not UTF-8.
 type pendingBatch struct {
 	Accounts []account
 	Offset   int64 // the size of the output before this batch
@@ -52,7 +52,7 @@ func openCodeFile(path string, list *table.Table, isUTF8 bool) (*codeFile, error
 	return f, nil
 }
 
-// prepare locks the file, checks or writes its header, and reads the batch of an interrupted run.
+// prepare locks the file, checks or writes its header, and loads the pending batch of an interrupted run, if any.
 func (f *codeFile) prepare(isUTF8 bool) error {
 	path := f.file.Name()
 	if err := syscall.Flock(int(f.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
@@ -104,7 +104,7 @@ func (f *codeFile) writer(to io.Writer) *table.Writer {
 	return table.NewWriter(to, f.list.Separator(), f.list.Header.Cells, codeColumns)
 }
 
-// begin saves the accounts that are about to go to the gate.
+// begin saves the accounts as the pending batch, before they are sent to the gate.
 func (f *codeFile) begin(accounts []account) error {
 	size, err := f.file.Seek(0, io.SeekEnd)
 	if err != nil {
@@ -118,14 +118,15 @@ func (f *codeFile) begin(accounts []account) error {
 	return durable.Replace(f.pendingPath(), saved.Bytes(), 0o600)
 }
 
-// finish appends the pending accounts that have got a code. It skips what an interrupted run has already written of them.
+// finish appends a row for each pending account that received a code, and removes the .pending file. It skips any bytes that an
+// interrupted run has already written.
 func (f *codeFile) finish(results []admin.Invitation) error {
 	var rows bytes.Buffer
 	last, err := f.read(max(f.pending.Offset-1, 0), 1)
 	if err != nil {
 		return err
 	}
-	if string(last) != "\n" { // an editor has dropped it
+	if string(last) != "\n" { // an editor removed the final newline
 		rows.WriteString("\n")
 	}
 
@@ -147,7 +148,7 @@ func (f *codeFile) finish(results []admin.Invitation) error {
 		return err
 	}
 	rest, continues := bytes.CutPrefix(rows.Bytes(), written)
-	if !continues { // the file has changed since, so a repeated row is better than a lost code
+	if !continues { // the file was edited; better to repeat a row than to lose a code
 		rest = append([]byte("\n"), rest...)
 	}
 	if err := f.append(rest); err != nil {

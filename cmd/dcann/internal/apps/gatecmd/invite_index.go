@@ -13,20 +13,20 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// listIndex holds a whole list on disk: its batches, and the folders that its rows name. So the command knows of a repeated
-// folder before it issues the first code, and its memory does not grow with the list.
+// listIndex is a temporary on-disk index of an account list: its batches, and the folders that its rows name. It lets the command
+// detect a repeated folder before it issues the first code, without holding the list in memory.
 type listIndex struct {
 	db      *bolt.DB
 	tx      *bolt.Tx
-	unsaved int // bytes that tx has in memory
+	unsaved int // uncommitted bytes in tx
 }
 
 var (
-	batchBucket  = []byte("batches") // by their number
-	folderBucket = []byte("folders") // folderKey, a zero byte and the account's hash lead to a line
+	batchBucket  = []byte("batches") // batch number -> accounts
+	folderBucket = []byte("folders") // folderKey + "\x00" + account hash -> line number
 )
 
-// newListIndex creates an index in dir. Its file has no name, so that not even a kill leaves it behind.
+// newListIndex creates an index in dir. It unlinks the file at once, so that not even a kill leaves it behind.
 func newListIndex(dir string) (*listIndex, error) {
 	file, err := os.CreateTemp(dir, ".dcann-invite-")
 	if err != nil {
@@ -90,21 +90,21 @@ func (x *listIndex) batch(n int) (batch []account, _ error) {
 	return batch, err
 }
 
-// folderKey returns a folder as /a/b/, also if it has slashes for which the gate would refuse it.
+// folderKey normalises a folder to the form /a/b/, even if it has backslashes or extra slashes that the gate would reject.
 func folderKey(folder string) string {
-	const longest = 4 << 10 // bbolt limits its keys
+	const longest = 4 << 10 // bbolt limits the key size
 	folder = strings.ReplaceAll(folder[:min(len(folder), longest)], `\`, "/")
 	return path.Clean("/"+folder) + "/"
 }
 
-// addFolder notes that an account names a folder on a line.
+// addFolder records that the account with this label names folder on the given line.
 func (x *listIndex) addFolder(folder, label string, line int) error {
 	owner := sha256.Sum256([]byte(label))
 	return x.put(folderBucket, append([]byte(folderKey(folder)+"\x00"), owner[:]...), []byte(strconv.Itoa(line)))
 }
 
-// rivalLine returns a line on which another account names this folder, one of its parents, or a folder inside it. The folder
-// must be in the index.
+// conflictingLine returns the number of a line on which another account names this folder, one of its parents, or a folder inside
+// it. The folder must already be in the index.
 func (x *listIndex) rivalLine(folder, label string) (line string, found bool) {
 	key := folderKey(folder)
 	if key == "//" { // an empty cell, which the gate refuses

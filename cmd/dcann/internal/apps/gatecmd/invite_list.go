@@ -22,16 +22,16 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// This file invites the accounts of a list. It holds one batch in memory, and the whole list in a listIndex. The gate finds
-// repeated accounts, and what an earlier run has issued.
+// This file implements dcann gate invite with a list of accounts. It holds one batch in memory, and the whole list in a
+// listIndex. The gate detects repeated accounts, and accounts that an earlier run has invited.
 
-// account is an account of a list, from one row or from several that follow each other.
+// account is one account in a list, read from one row or from several consecutive rows.
 type account struct {
 	Cells   []string // of its first row
 	Request gate.InvitationRequest
 
 	Line, LastLine int
-	Problem        string // why it is not sent to the gate
+	Problem        string // if set, why the account is not sent to the gate
 }
 
 func (a account) lines() string {
@@ -41,7 +41,7 @@ func (a account) lines() string {
 	return fmt.Sprintf("lines %d to %d", a.Line, a.LastLine)
 }
 
-// inviteCounts is the result of dcann gate invite with a list, in accounts.
+// inviteCounts counts the accounts of a list by outcome.
 type inviteCounts struct {
 	Invited int `json:"invited"`
 	Earlier int `json:"earlier"`
@@ -86,7 +86,7 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	}
 	defer out.close()
 
-	// The gate may have issued the last batch of an interrupted run.
+	// The gate may have issued codes for the pending batch of an interrupted run. Recover those first.
 	call := admin.Call{ValidSeconds: int64(opts.valid / time.Second), Recover: true}
 	if out.pending.Accounts != nil {
 		if _, err := sendPending(ctx, o, call, out); err != nil {
@@ -124,7 +124,8 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	return reportInvited(o, counts, opts.out)
 }
 
-// refuseSharedFolder refuses an account whose folder another account of the list names too, since either row may be the wrong one.
+// refuseSharedFolder sets a.Problem if one of its folders overlaps with another account's. Both accounts are rejected, because
+// either row may be the wrong one.
 func (a *account) refuseSharedFolder(index *listIndex) {
 	for _, folder := range a.Request.Folders {
 		if line, found := index.rivalLine(folder.Path, a.Request.Profile.Label); found && a.Problem == "" {
@@ -154,7 +155,8 @@ func sendPending(ctx context.Context, o *operator, call admin.Call, out *codeFil
 	return results, nil
 }
 
-// add counts a batch, and reports its refused accounts. results has those of the accounts without a problem.
+// add counts the accounts of a batch, and prints the rejected ones. results has one entry for each account without a Problem, in
+// order.
 func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitation) {
 	for _, a := range batch {
 		var result admin.Invitation
@@ -193,10 +195,11 @@ type accountList struct {
 	columns map[string]int // by name; -1 if the list lacks the column
 	opts    *inviteOptions
 	index   *listIndex
-	ahead   *account // from the row after the last batch
+	ahead   *account // first account of the next batch, already read
 }
 
-// openAccounts finds the columns by their exact names, since a wrong guess would give a folder to the wrong customer.
+// openAccounts reads the list's header. It matches columns only by name, because a wrong guess could give a folder to the wrong
+// customer.
 func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList, error) {
 	byNameOnly := func(string) bool { return false }
 	t, err := table.Open(in, table.Column{What: "accounts", Holds: byNameOnly, Flag: "--column", Told: opts.column})
@@ -229,7 +232,8 @@ func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList,
 	return l, nil
 }
 
-// readAll reads the list into its index. isUTF8 says whether all cells are UTF-8 that may reach the output.
+// readAll reads the whole list into l.index. isUTF8 reports whether the header and all cells that may be copied to the output are
+// UTF-8.
 func (l *accountList) readAll() (batches int, isUTF8 bool, _ error) {
 	isUTF8 = allUTF8(l.table.Header.Cells...)
 	for ; ; batches++ {
@@ -259,7 +263,7 @@ func (l *accountList) indexFolder(row table.Row) error {
 	}
 
 	candidates := []string{row.Cell(column)}
-	if len(row.Cells) != len(l.table.Header.Cells) { // the folder may have slipped into any column
+	if len(row.Cells) != len(l.table.Header.Cells) { // the cells are shifted, so any of them may be the folder
 		candidates = append(candidates, row.Cells...)
 	}
 	for _, cell := range candidates {
@@ -276,7 +280,7 @@ const (
 	batchBytes    = 256 << 10
 )
 
-// batch returns the next accounts, or none at the end of the list.
+// batch returns the next batch of accounts, which is empty at the end of the list.
 func (l *accountList) batch() (all []account, _ error) {
 	if l.ahead != nil {
 		all = append(all, *l.ahead)

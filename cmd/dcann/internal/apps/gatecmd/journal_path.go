@@ -20,8 +20,8 @@ func (r *role) revocationsPath(s *settings.Settings) string {
 	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
 }
 
-// checkJournalPath refuses to start a new store beside its journal, and to start a new journal while the old one is still in
-// the data directory.
+// checkJournalPath fails if a new store would share the data directory with its journal, or if a new journal would be created
+// while the old one is still in the data directory.
 func (r *role) checkJournalPath(s *settings.Settings) error {
 	journal := r.revocationsPath(s)
 	former := filepath.Join(s.Service.Data, revocationsFile)
@@ -49,13 +49,13 @@ func (r *role) checkJournalDir(s *settings.Settings) error {
 		"If the journal is lost or the gate is new, run this as the gate's user: mkdir -p -m 700 %[1]s", dir)
 }
 
-// lacksJournal reports whether a local store has no journal.
+// lacksJournal reports whether the gate uses a local store and its journal file is missing.
 func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// forecast looks for a lost journal without opening the store, which a running gate has locked. So it cannot tell a store that has
-// run from one that was just restored.
+// forecast returns warnings about the gate's next start: a missing journal, or else those of forecastHold. It does not open the
+// store, which a running gate has locked, so it cannot distinguish a used store from a freshly restored one.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
@@ -65,7 +65,7 @@ func (r *role) forecast(s *settings.Settings) []error {
 		"If the journal is lost, start once with the --accept-loss that the gate's error gives")}
 }
 
-// warnings tells the provider of an existing gate to move its journal.
+// warnings advises moving the journal if it is in the data directory.
 func (r *role) warnings(s *settings.Settings) []string {
 	if !r.journalIsBesideStore(s) {
 		return nil
@@ -78,7 +78,8 @@ func (r *role) warnings(s *settings.Settings) []string {
 		"and move the files " + name + ", " + name + ".seen and " + name + ".origin there"}
 }
 
-// journalIsBesideStore reports whether the data directory has both. That is acceptable in a test country.
+// journalIsBesideStore reports whether both the journal and the store are in the data directory. It returns false in a test
+// country, where that is allowed.
 func (r *role) journalIsBesideStore(s *settings.Settings) bool {
 	if r.stores.store != "" || s.Organisation().Country().UserAssigned() {
 		return false
@@ -92,7 +93,8 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// forecastHold warns if the gate would find its journal behind its copies.
+// forecastHold warns if the journal is older than its backups, so that the gate would block backups and access under grants at
+// its next start.
 func (r *role) forecastHold(s *settings.Settings) []error {
 	why := admin.ForecastHold(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {

@@ -49,7 +49,7 @@ written by another program, inspect the content, and return or delete it yoursel
 	})
 }
 
-// warnOfOrphans says how many orphans the gate keeps, if it has any.
+// warnOfOrphans prints a warning with the number of orphaned files, if there are any.
 func (o *operator) warnOfOrphans(ctx context.Context) {
 	var all []gate.Orphan
 	if err := o.longCall(ctx, admin.PathOrphans, admin.Call{}, &all); err != nil {

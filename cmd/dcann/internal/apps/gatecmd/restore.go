@@ -121,7 +121,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	if o.Rehearsing {
 		return o.Rehearsal.Run(ctx, data, func(ctx context.Context, dir string) (backups.Findings, error) {
-			// The default stores are all below dir, whatever the gate's settings name.
+			// Use the default stores, which are all under dir, and ignore the gate's store settings.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
 				return backups.Findings{}, program.ConfigError(backup.Cause(err))
@@ -129,7 +129,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 			found := o.findings(a, done)
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
-				o.Backup = "" // it is intact, so the error must not advise an older one
+				o.Backup = "" // the first backup is intact, so do not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
 					o.plan.Alternative, err, gatebackups.SettingsAdvice)
 			}
@@ -147,14 +147,15 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	lastbackup.EndTimeline(data)
 
-	// If the restored gate's first file had the date of the old gate's last, their timelines would seem to have run side by side.
+	// Wait for the next second. If the restored gate's first backup file had the same timestamp as the old gate's last, the two
+	// timelines would seem to overlap.
 	o.WaitUntil(ctx, nextSecond)
 
 	o.warn(a, done)
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
 }
 
-// servedTimelines returns the timelines that gates have recorded beside these journals.
+// servedTimelines returns the timeline IDs recorded in the .origin files of these journals.
 func servedTimelines(journals []string) (served []string) {
 	for _, path := range journals {
 		origin := admin.ReadOrigin(path)
@@ -165,8 +166,8 @@ func servedTimelines(journals []string) (served []string) {
 	return served
 }
 
-// testAlternative restores the plan's second backup below dir, if there is one, and removes that copy. It adds the backup's
-// recovery point to found.
+// testAlternative restores the plan's alternative backup, if any, into a subdirectory of dir, and then deletes the result. It
+// adds that backup's recovery point to found.
 func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.Findings) (err error) {
 	if o.plan.Alternative == "" {
 		return nil
@@ -196,7 +197,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 	return nil
 }
 
-// complete reads and checks the settings, and adds the gate's own journal to those of --replay.
+// complete loads and validates the settings, and adds the gate's own journal to o.replay.
 func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
 	if err := cmp.Or(o.Begin(s.Session), s.Configure(), o.role.stores.check()); err != nil {
@@ -220,7 +221,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	case !o.Rehearsing && !o.PlanOnly && s.Service.Data == "":
 		return errtag.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
-		return nil // a plan or a rehearsal without settings
+		return nil // --plan or --rehearse without settings
 	}
 
 	journal := o.role.revocationsPath(s)
@@ -235,7 +236,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// restore carries out the plan.
+// restore restores backup into stores, and replays the journals of o.plan.
 func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.Restored, err error) {
 	if err := stores.loadUpstream(data); err != nil {
 		return gate.Restored{}, err
@@ -261,7 +262,7 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	return gate.Restore(ctx, backup, to.rows, to.blobs, options)
 }
 
-// warn says what a restored gate lacks, and what its operator must still do.
+// warn prints what the restored gate lacks, and what its operator must still do.
 func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 	if done.Paused > 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so %d grants are paused until their holders "+
@@ -291,7 +292,7 @@ func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 	}
 }
 
-// lackedJournal reports whether a restore had less than the whole of a journal that it needed.
+// lackedJournal reports whether any journal that the restore needed was missing, truncated, or only available as a copy.
 func lackedJournal(done gate.Restored) bool {
 	for _, j := range done.Journals() {
 		if j.State == gate.JournalCopy || j.State == gate.JournalShort || j.State == gate.JournalMissing {
@@ -301,7 +302,7 @@ func lackedJournal(done gate.Restored) bool {
 	return len(done.Journals()) == 0
 }
 
-// findings describes the result of a rehearsal, and warns of what it could not check.
+// findings summarises a test restore, and warns about anything that it could not check.
 func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backups.Findings {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+
@@ -327,7 +328,7 @@ func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backup
 	return found
 }
 
-// journalPoints returns how far each journal reaches that a restore needs, and that is not a live one.
+// journalPoints returns the recovery point of each journal that the restore needs, except for live journals.
 func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.RecoveryPoint) {
 	if len(done.Journals()) == 0 && len(o.plan.Journals) == 0 {
 		return []backups.RecoveryPoint{{Of: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}
@@ -348,7 +349,8 @@ func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.Rec
 	return points
 }
 
-// explainPause names each journal for which a restore has paused the grants, and says how to avoid the pause.
+// explainPause lists the missing or truncated journals that made the restore pause all grants, and explains how to avoid the
+// pause.
 func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	var unaccepted []gatebackups.JournalCopy
 	missing := len(done.Journals()) == 0

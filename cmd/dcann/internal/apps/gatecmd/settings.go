@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// role has the gate's own settings.
+// role holds the settings that are specific to a gate.
 type role struct {
 	config      gate.Settings
 	stores      storeSettings
@@ -41,7 +41,8 @@ func (r *role) Add(s *settings.Settings) {
 	settings.Annotate(f, settings.IsPath, "revocations")
 }
 
-// lossFlag is a time by RFC 3339, and after a slash the parts of the gate's data that were missing then. It may be empty.
+// lossFlag is the value of --accept-loss: an RFC 3339 time, optionally followed by a slash and the parts of the gate's data that
+// were lost, joined by "+". It may be empty.
 type lossFlag struct {
 	text  string
 	at    time.Time
@@ -74,7 +75,8 @@ func (r *role) Check(s *settings.Settings) error {
 	return cmp.Or(r.config.Validate(), r.stores.check())
 }
 
-// Load leaves out the database and the bucket, which cannot be opened without a write or a connection.
+// Load checks the journal's path and loads the upstream's settings. It skips the database and the bucket, because opening them
+// would write or connect.
 func (r *role) Load(s *settings.Settings) error {
 	s.Warnings = r.warnings(s)
 	return cmp.Or(r.checkJournalPath(s), r.stores.loadUpstream(s.Service.Data))

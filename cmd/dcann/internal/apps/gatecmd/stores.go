@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// The names in the data directory.
+// File names in the data directory.
 const (
 	rowsFile        = "gate.db"
 	filesDir        = "files"
 	revocationsFile = "revocations"
 )
 
-// storeSettings say where a gate keeps what. The URLs may hold secrets, so no message shows them.
+// storeSettings configure where a gate stores its rows and files. The URLs may contain secrets, so no message may show them.
 type storeSettings struct {
 	store, bucket          string
 	bucketOptions          bucket.Options
@@ -76,7 +76,7 @@ type stores struct {
 	upstream *upstream.Vault
 }
 
-// open opens the stores. The caller has locked data, and called loadUpstream.
+// open opens the stores. The caller must hold the lock on the data directory, and must have called loadUpstream.
 func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) {
 	open := new(stores)
 	err := s.openFiles(ctx, data, open)
@@ -89,8 +89,8 @@ func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) 
 	return open, nil
 }
 
-// checkSwitch refuses a --store without places while the data directory has some. All customers would find their
-// data gone.
+// checkSwitch fails if the --store database has no folders while the local database has some. Otherwise all customers would find
+// their data gone.
 func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows storage.Rows) error {
 	path := filepath.Join(data, rowsFile)
 	if _, err := os.Stat(path); s.store == "" || errors.Is(err, fs.ErrNotExist) {
@@ -115,7 +115,8 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		`To begin without them, move %s away`, path, rowsFile)
 }
 
-// loadUpstream reads the settings of --upstream, if there is one. It makes no request. Uploads wait in data.
+// loadUpstream creates the client for --upstream, if it is set, without sending a request. The client spools uploads in the
+// directory data.
 func (s *storeSettings) loadUpstream(data string) (err error) {
 	if s.upstream == "" {
 		return nil
@@ -132,7 +133,7 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 		open.upstream = s.vault
 	case s.bucket != "":
 		options := s.bucketOptions
-		options.TempDir = data // the system's may be in memory
+		options.TempDir = data // the system's temporary directory may be in memory
 		blobs, err := bucket.Open(ctx, s.bucket, options)
 		if err != nil {
 			return orgrole.RemoteError("--bucket", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// verify reads a backup to its end as a restore would, into stores that keep nothing.
+// verify checks a backup by restoring it into stores that discard everything.
 func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
 	got, err := gate.Restore(ctx, backup, storage.Discard{}, noBlobs{}, gate.RestoreOptions{})
 	if err == nil {
@@ -19,7 +19,7 @@ func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
 	return got, err
 }
 
-// verdict says what the check of a whole backup has found.
+// verdict summarises the verification of a complete backup: "verified", or a warning.
 func verdict(r gate.Restored) string {
 	if r.Customers == 0 {
 		return "WARNING: the backup has no customers. If you have some, keep your earlier backups, and check that the gate's disk is mounted"
@@ -30,7 +30,7 @@ func verdict(r gate.Restored) string {
 	return fmt.Sprintf(`WARNING: it has no good copy of %d of the files: "dcann gate file damaged" lists them`, r.Damaged)
 }
 
-// noBlobs is a storage.Blobs that stays empty.
+// noBlobs is a storage.Blobs that discards all writes.
 type noBlobs struct{}
 
 func (noBlobs) Put(_ context.Context, _ string, r io.Reader) error {
@@ -43,7 +43,7 @@ func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 func (noBlobs) Delete(context.Context, string) error                               { return nil }
 func (noBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
 
-// ShowBackup verifies a gate's backup, and says what it holds.
+// ShowBackup verifies a gate's backup, and prints a summary of it.
 func ShowBackup(ctx context.Context, a *program.Session, backup io.Reader) error {
 	got, err := verify(ctx, backup)
 	if err != nil {

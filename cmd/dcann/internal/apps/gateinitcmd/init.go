@@ -1,5 +1,5 @@
-// Package gateinitcmd is dcann gate init. It is apart from package gatecmd, so that the gate's server does not import the
-// commands that sign and prove.
+// Package gateinitcmd implements dcann gate init. It is separate from package gatecmd, so that the gate server does not import
+// the commands that sign operations and verify proofs.
 package gateinitcmd
 
 import (
@@ -102,7 +102,8 @@ overwrites a file.`,
 	return c
 }
 
-// create writes the keys, registers the provider, and returns the settings. Their file comes last, so it marks the end.
+// create writes the keys, registers the provider, and writes and returns the settings. The settings file comes last, so its
+// presence means that init has finished.
 func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byte, err error) {
 	rotation := dir.Path(orginit.RotationFile)
 	sign := dir.Path(orginit.SignFile)
@@ -142,7 +143,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 	return text, durable.Create(dir.Path(settingsFile), text, 0o600)
 }
 
-// derive sets the fields that follow from the flags.
+// derive computes the remaining fields from the flags.
 func (s *firstSettings) derive() error {
 	s.url = strings.TrimSuffix(input.Trim(s.url), "/") + "/"
 	u, err := url.Parse(s.url)
@@ -171,7 +172,7 @@ func (s *firstSettings) derive() error {
 	return nil
 }
 
-// check refuses flags with which the gate would not start, before anything is written or registered.
+// check rejects flags that would keep the gate from starting. It runs before anything is written or registered.
 func (s *firstSettings) check(dir orginit.Dir) error {
 	if _, _, err := net.SplitHostPort(s.HTTP); err != nil {
 		return fmt.Errorf("--http %q: expected host:port", s.HTTP)
@@ -188,7 +189,7 @@ func (s *firstSettings) check(dir orginit.Dir) error {
 	return gatecmd.CheckUpstream(s.Upstream, s.UpstreamAuth, dir.Name)
 }
 
-// reportSteps prints the status of the provider in these settings, and what is still to do.
+// reportSteps prints the status of the provider named in the settings text, and the remaining setup steps.
 func reportSteps(ctx context.Context, dir orginit.Dir, text []byte) error {
 	file := dir.Path(settingsFile)
 	s := gatecmd.Kind.Share(dir.Session, nil)
