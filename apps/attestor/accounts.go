@@ -20,16 +20,16 @@ const format = 1
 
 var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")
 
-// Link records which passport an account is linked to.
+// AccountLink records which passport an account is linked to.
 type Link struct {
 	Passport registry.ID `json:"passport"`
-	Until    int64       `json:"until"` // when its last attestation expires, in seconds since 1970
+	Until    int64       `json:"until"` // Unix time at which the account's last attestation expires
 }
 
 // Accounts stores the one passport that each account is currently linked to. It is safe for concurrent use.
 type Accounts struct{ db *bolt.DB }
 
-// OpenAccounts opens or creates the file.
+// OpenAccounts opens the account database at path, and creates it if it does not exist.
 func OpenAccounts(path string) (*Accounts, error) {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second})
 	if err != nil {
@@ -57,7 +57,6 @@ func OpenAccounts(path string) (*Accounts, error) {
 	return &Accounts{db}, nil
 }
 
-// Close closes the file.
 func (a *Accounts) Close() error { return a.db.Close() }
 
 func keyOf(account string) []byte {
@@ -65,9 +64,8 @@ func keyOf(account string) []byte {
 	return sum[:]
 }
 
-// link durably links the account to want. If the account has an unexpired link to another passport, link changes
-// nothing and returns that link. The exception is a link to the passport named by the parameter gone: that link is
-// overwritten even if it has not expired.
+// link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing and
+// returns that link. A link to the passport gone, which has been deactivated, is overwritten even if it has not expired.
 func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)

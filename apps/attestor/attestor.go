@@ -31,7 +31,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Config has the settings of an attestor. All but Wallets are required.
+// Config holds an attestor's settings. All fields except Wallets are required.
 type Config struct {
 	Signer    grant.Signer // a signing key from the attestor's record
 	Kinds     []grant.LinkKind
@@ -44,7 +44,7 @@ type Config struct {
 	Resolver *resolver.Resolver
 	Log      *slog.Logger
 	Now      func() time.Time
-	OnLogin  func(result string) // called with "attested", or with the reason for a failure
+	OnLogin  func(result string) // called after each login with "attested" or the failure reason
 }
 
 // Attestor is an http.Handler for the paths in package attest. It responds with status 503 until Refresh has succeeded.
@@ -53,7 +53,7 @@ type Attestor struct {
 	mux     *http.ServeMux
 	cookies cipher.AEAD
 	codes   codes
-	noInfo  sync.Once // warns only once that the userinfo endpoint rejects requests
+	noInfo  sync.Once // limits the warning about a failing userinfo endpoint to one
 	state   atomic.Pointer[state]
 }
 
@@ -99,7 +99,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Access-Control-Expose-Headers", "Date")
 	}
 
-	// The key is served even when the attestor is not ready, because the operator must first register it with the
+	// The client's public key is served even when the attestor is not ready, because the operator must first register it with the
 	// identity provider.
 	if r.URL.Path == pathKeys && a.Provider.Key != nil {
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})

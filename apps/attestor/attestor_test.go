@@ -33,7 +33,7 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	s := newFixture(t)
 	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
 		back := s.finalRedirect(address)
-		s.finalRedirect(strings.Replace(back, "state=", "state=x", 1)) // does not end the wait
+		s.finalRedirect(strings.Replace(back, "state=", "state=x", 1)) // a callback with the wrong state must not end the login
 		s.finalRedirect(back)
 	})
 	if err != nil {
@@ -83,7 +83,8 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	s := newFixture(t)
 
-	// Each key overrides query parameters. The value is a prefix of the redirect, or "" if there must be none.
+	// Each key is a query string that overrides parameters of a valid request. The value is the expected prefix of the redirect,
+	// or "" if there must be no redirect.
 	tests := map[string]string{
 		"redirect_uri=https://evil.example/":                              "",
 		"redirect_uri=https://wallet.example/x":                           "",
@@ -124,7 +125,7 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	tests := []struct {
 		claims map[string]any
 		answer url.Values
-		want   string // the error, or "" for a page
+		want   string // the OAuth error code, or "" for an error page without a redirect
 	}{
 		{answer: url.Values{"state": {"other"}}},
 		{answer: url.Values{"iss": {"https://other.example"}}, want: "server_error"},
@@ -300,13 +301,13 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	expect(second, nil)
 	s.provider.set(nil, nil)
 
-	// The link survives a restart. It holds until the passport is provably and finally deactivated.
+	// The account link survives a restart, and lasts until the passport's deactivation is proved and final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
-	s.Fail(s.alice.ID, gatetest.Lying) // says without a proof that her passport is gone
+	s.Fail(s.alice.ID, gatetest.Lying) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
 	s.Fail(s.alice.ID, nil)
-	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // stronger than the key that signs
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that signs
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)
@@ -335,7 +336,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	expect(second, attest.AccountLinked)
 	s.advanceClock(25 * time.Hour)
 	expect(second, nil)
-	second.Deactivate() // by its strongest key, which is final at once
+	second.Deactivate() // signed by the strongest rotation key, so it is final immediately
 	expect(third, nil)
 }
 

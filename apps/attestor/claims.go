@@ -50,8 +50,8 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify removes the flags that mark a claim as verified, under both the identity provider's name for the claim and
-// our name.
+// unverify deletes the NAME_verified flags that vouch for the identity provider's claim their. NAME can be the provider's name
+// for the claim, or the attestor's.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")
@@ -62,14 +62,14 @@ func (l *login) unverify(claims map[string]any, their string) {
 	}
 }
 
-// Some identity providers send flags as strings.
+// isTrue also accepts the string "true", because some identity providers send flags as strings.
 func isTrue(flag any) bool  { return flag == true || flag == "true" }
 func isFalse(flag any) bool { return flag == false || flag == "false" }
 
 // hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
-// renamed returns the claims under our names, omitting those that the identity provider marks as unverified. With
+// renamed maps the identity provider's claims to the attestor's claim names, and omits those marked as unverified. With
 // RequireVerified, it also omits a phone number or e-mail address that is not marked as verified, and lists those claims in
 // unflagged.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
@@ -82,7 +82,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // the identity provider has its own claim with this name, and otherFlag describes that claim
+		if theirs[name] != nil { // otherFlag then describes a different claim of the provider
 			otherFlag = nil
 		}
 

@@ -10,18 +10,18 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// With RequireVerified, a number is attested only if the provider marks that very number as verified. The fixture's provider
-// calls the claim msisdn; "our name" for it is phone_number.
+// With RequireVerified, a phone number is attested only if the provider marks that same number as verified. The fixture's
+// provider calls the claim msisdn, and the attestor's name for it ("our name" below) is phone_number.
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const (
-		number             = "+33612345678" // what the provider's ID token has by default
+		number             = "+33612345678" // the default number in the provider's ID token
 		otherNumber        = "+33639980123"
 		errNothingVerified = "nothing to confirm"
 		errProvider        = "could not verify"
 	)
 
-	var log strings.Builder // written before a login is answered
+	var log strings.Builder // needs no lock: the attestor logs before it responds
 	s := newFixture(t, func(c *attestor.Config) {
 		c.Provider.RequireVerified = true
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -32,9 +32,9 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 		name   string
 		token  claims // overrides claims of the ID token
 		info   claims // returned by the userinfo endpoint
-		status int    // of the userinfo endpoint; 0 means 200
-		want   string // part of the attested claims, or of the error
-		logged string // part of the log
+		status int    // the userinfo endpoint's HTTP status; 0 means 200
+		want   string // expected substring of the attested claims or the error
+		logged string // expected substring of the server log
 	}{
 		{name: "verified", token: verified, want: number},
 		{name: "verified, as a string under our name", token: claims{"phone_number_verified": "true"}, want: number},
@@ -87,7 +87,8 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	}
 }
 
-// The fixture's provider has no endpoint for pushed requests, and accepts only PS256 from clients. newKey is for ES256.
+// The fixture's provider has no pushed authorization endpoint, and accepts only PS256 client assertions. newKey returns an ES256
+// key.
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newFixture(t)
 	tests := map[string]func(*attestor.Provider){

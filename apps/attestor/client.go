@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// pathKeys serves the public key with which the attestor authenticates to its identity provider.
+// pathKeys is the path of the JWK set with which the identity provider authenticates the attestor.
 const pathKeys = attest.PathIssuer + "jwks"
 
-// publicKey returns the JWK of Key. Without KeyID, its kid is its thumbprint (RFC 7638).
+// publicKey returns the public JWK of p.Key. If p.KeyID is empty, the kid is the key's thumbprint (RFC 7638).
 func (p Provider) publicKey() jose.JSONWebKey {
 	key := jose.JSONWebKey{Key: p.Key.Public(), KeyID: p.KeyID, Use: "sig"}
 	if key.KeyID == "" {
-		sum, _ := key.Thumbprint(crypto.SHA256) // Key is of a known type
+		sum, _ := key.Thumbprint(crypto.SHA256) // cannot fail for the supported key types
 		key.KeyID = jws.EncodeBase64(sum)
 	}
 	return key
@@ -50,7 +50,7 @@ func (l *login) algorithm() jose.SignatureAlgorithm {
 	return jose.RS256
 }
 
-// assertion returns the parameters of private_key_jwt for one call (OpenID Connect Core, section 9), or none without a Key.
+// assertion returns the private_key_jwt parameters for one request (OpenID Connect Core, section 9), or nil if Key is nil.
 func (l *login) assertion(now time.Time) (url.Values, error) {
 	if l.Key == nil {
 		return nil, nil
@@ -58,7 +58,7 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // a provider with pushed requests must accept this audience (RFC 9126, section 2); FAPI 2.0 allows no other
+		audience = l.Issuer // RFC 9126, section 2 requires support for this audience, and FAPI 2.0 allows no other
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
 		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail

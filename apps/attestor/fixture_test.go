@@ -32,18 +32,19 @@ import (
 
 const walletURL = "https://wallet.example/"
 
-// provider is an OpenID Connect provider that logs in at once, and can give wrong answers. scripts/interop has a real one.
+// provider is a fake OpenID Connect provider that logs the user in without a prompt, and can send invalid responses.
+// scripts/interop tests against a real provider.
 type provider struct {
 	issuer string
 
 	mu             sync.Mutex
 	key            *ecdsa.PrivateKey
-	claims         map[string]any // override those of a correct ID token
+	claims         map[string]any // overrides claims of a valid ID token
 	answer         url.Values     // overrides parameters of a correct redirect
 	authorizeQuery url.Values
 
-	infoStatus int            // of userinfo, if it fails
-	info       map[string]any // the claims of userinfo, beside sub
+	infoStatus int            // if not zero, the userinfo endpoint's HTTP status
+	info       map[string]any // claims that the userinfo endpoint returns in addition to sub
 }
 
 func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
@@ -108,7 +109,7 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 		}
 
 		if p.authorizeQuery.Get("max_age") == "0" && p.authorizeQuery.Get("prompt") == "login" {
-			claims["auth_time"] = now().Unix() - 20 // its clock is behind
+			claims["auth_time"] = now().Unix() - 20 // the provider's clock is 20 s behind
 		}
 		maps.Copy(claims, p.claims)
 		w.Header().Set("Content-Type", "application/json")
@@ -132,7 +133,7 @@ func (p *provider) set(claims map[string]any, answer url.Values) {
 	p.answer = answer
 }
 
-// fixture is an attestor of mobile numbers, its login provider, and the holder alice.
+// fixture holds an attestor of mobile numbers, its identity provider, and the holder alice.
 type fixture struct {
 	*gatetest.World
 	t        *testing.T
@@ -143,10 +144,10 @@ type fixture struct {
 	client   *attest.Attestor
 	origin   string
 	file     string
-	result   atomic.Value // of the last login
+	result   atomic.Value // the last result passed to Config.OnLogin
 }
 
-// newFixture starts an attestor. Changes to its settings come before its first call to the provider.
+// newFixture starts an attestor. It applies changes to the attestor's Config before the first request to the provider.
 func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 	t.Parallel()
 	s := &fixture{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
@@ -201,7 +202,7 @@ func (s *fixture) advanceClock(d time.Duration) {
 	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }
 
-// browser follows redirects to the attestor and its provider, and to nowhere else.
+// browser returns an HTTP client with cookies that follows redirects only to the attestor and its provider.
 func (s *fixture) browser() *http.Client {
 	return &http.Client{
 		Transport: s.Transport,
@@ -215,7 +216,8 @@ func (s *fixture) browser() *http.Client {
 	}
 }
 
-// finalRedirect returns where a new browser is sent in the end, or "" if it is shown a page.
+// finalRedirect opens address in a new browser, and returns the first redirect that leaves the attestor and its provider. It
+// returns "" if the browser ends on a page instead.
 func (s *fixture) finalRedirect(address string) string {
 	answer := rogue.Must(s.browser().Get(address))
 	answer.Body.Close()

@@ -28,13 +28,13 @@ const (
 // cannot fill the server's memory. The cookie also ensures that the identity provider's response is valid only in the
 // browser that started the login.
 type pending struct {
-	// From the wallet.
+	// These fields come from the wallet's authorization request.
 	Passport                   registry.ID
 	Kind                       grant.LinkKind
 	Redirect, State, Challenge string
 	Fragment                   bool
 
-	// For the identity provider.
+	// These fields belong to the attestor's own request to the identity provider.
 	OwnState, Nonce, Verifier string
 	Until                     int64
 }
@@ -135,8 +135,8 @@ func (a *Attestor) pendingOf(r *http.Request) (p pending, ok bool) {
 	if err != nil {
 		return p, false
 	}
-	sealed, _ := jws.DecodeBase64(cookie.Value)
-	plain, err := a.cookies.Open(nil, nil, sealed, nil)
+	encrypted, _ := jws.DecodeBase64(cookie.Value)
+	plain, err := a.cookies.Open(nil, nil, encrypted, nil)
 	ok = err == nil && json.Unmarshal(plain, &p) == nil && p.OwnState == r.URL.Query().Get("state") && a.Now().Unix() < p.Until
 	return p, ok
 }
@@ -169,7 +169,7 @@ func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 
 // refusalFor returns the error to show the holder for a failed login. It logs errors that only the operator can fix.
 func (a *Attestor) refusalFor(err error) *refusal {
-	if no, hers := errors.AsType[*refusal](err); hers {
+	if no, ok := errors.AsType[*refusal](err); ok {
 		return no
 	}
 	if errors.Is(err, errNoAuthTime) {
@@ -182,12 +182,12 @@ func (a *Attestor) refusalFor(err error) *refusal {
 }
 
 // claimsOf returns the person's claims for a link of this kind.
-func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *refusal) {
-	claims, wrong := attest.Claims(kind, her.claims, a.Now())
+func (a *Attestor) claimsOf(user *person, kind grant.LinkKind) (map[string]any, *refusal) {
+	claims, wrong := attest.Claims(kind, user.claims, a.Now())
 	if wrong != nil {
 		a.Log.Warn("the login provider sent malformed claims, which are left out", "error", wrong)
 	}
-	unflagged := slices.DeleteFunc(her.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
+	unflagged := slices.DeleteFunc(user.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
 	if len(unflagged) > 0 {
 		a.Log.Warn("the login provider did not mark some claims as verified (NAME_verified: true), so they are left out. "+
 			"If it verifies them all without saying so, set --oidc-require-verified=false",
@@ -196,15 +196,15 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 
 	switch {
 	case len(claims) > 0:
-		if her.noInfo != nil {
+		if user.noInfo != nil {
 			a.noInfo.Do(func() {
 				a.Log.Warn("the login provider's userinfo endpoint cannot be used, "+
-					"so claims are read only from the ID token", "error", her.noInfo)
+					"so claims are read only from the ID token", "error", user.noInfo)
 			})
 		}
 		return claims, nil
-	case her.noInfo != nil:
-		return nil, a.refusalFor(fmt.Errorf("%w, and the ID token has no usable claim of the kind %s", her.noInfo, kind))
+	case user.noInfo != nil:
+		return nil, a.refusalFor(fmt.Errorf("%w, and the ID token has no usable claim of the kind %s", user.noInfo, kind))
 	}
 	return nil, refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", kind)
 }

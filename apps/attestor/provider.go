@@ -31,7 +31,7 @@ type Provider struct {
 	Client        *http.Client      // must have a timeout
 	CurrentSecret func() string     // returns the client secret, which can change; may be nil
 	Key           crypto.Signer     // for private_key_jwt, in place of a secret: RSA, P-256 or Ed25519
-	Names         map[string]string // maps our claim names to the identity provider's, where they differ
+	Names         map[string]string // maps standard claim names to the identity provider's, where they differ
 }
 
 func (p Provider) secret() string {
@@ -46,7 +46,7 @@ var standardScopes = map[grant.LinkKind][]string{
 	grant.LinkBank: {"profile"},
 }
 
-// login is a Provider whose metadata is known.
+// login is a Provider together with its discovered metadata.
 type login struct {
 	Provider
 	oidc   *oidc.Provider
@@ -113,7 +113,7 @@ func (l *login) address(ctx context.Context, origin string, p pending, now time.
 	if strings.Contains(page, "?") {
 		separator = "&"
 	}
-	form, _ := url.ParseQuery(strings.TrimPrefix(config.AuthCodeURL(p.OwnState, options...), page+separator)) // it was just encoded
+	form, _ := url.ParseQuery(strings.TrimPrefix(config.AuthCodeURL(p.OwnState, options...), page+separator)) // always a valid query
 	uri, err := l.push(ctx, form, now)
 	return page + separator + url.Values{"client_id": {l.ClientID}, "request_uri": {uri}}.Encode(), err
 }
@@ -121,10 +121,10 @@ func (l *login) address(ctx context.Context, origin string, p pending, now time.
 // person is the user who has logged in.
 type person struct {
 	account string
-	claims  map[string]any // under our names
+	claims  map[string]any // keyed by the attestor's claim names
 
 	unflagged []string // the claims that were left out for lack of NAME_verified
-	noInfo    error    // why the claims are only those of the ID token, or nil
+	noInfo    error    // the userinfo error, if the claims come from the ID token alone
 }
 
 // finish verifies the identity provider's response. The error is a *refusal if the holder caused it and should see it.
@@ -165,12 +165,12 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	}
 
 	noInfo := l.addUserInfo(ctx, token, id.Subject, claims)
-	her := &person{account: id.Subject, noInfo: noInfo}
-	if her.noInfo != nil && !errors.Is(her.noInfo, errUserInfoRefused) {
-		return nil, her.noInfo
+	user := &person{account: id.Subject, noInfo: noInfo}
+	if user.noInfo != nil && !errors.Is(user.noInfo, errUserInfoRefused) {
+		return nil, user.noInfo
 	}
-	her.claims, her.unflagged = l.renamed(claims)
-	return her, nil
+	user.claims, user.unflagged = l.renamed(claims)
+	return user, nil
 }
 
 func (l *login) exchange(ctx context.Context, origin string, p pending, code string, now time.Time) (*oauth2.Token, error) {

@@ -32,7 +32,7 @@ type issued struct {
 	account string
 	claims  map[string]any
 	until   time.Time
-	taken   bool // a call is redeeming it
+	taken   bool // a token request is redeeming the code
 }
 
 // codes holds the single-use values: authorization codes and used assertions. They are only in

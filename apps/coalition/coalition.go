@@ -23,13 +23,13 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Config has the settings of a Coalition. All are required.
+// Config holds a Coalition's settings. All fields are required.
 type Config struct {
 	Signer    grant.Signer
 	Company   *company.Company // must use Signer
 	Resolver  *resolver.Resolver
 	Rows      storage.Rows
-	Marker    string // the path of the file that records the published periods; it is never restored from a backup
+	Marker    string // path of the marker file, which records the published periods and is never restored from a backup
 	Questions *compare.Questions
 
 	// Listing is the offer. The coalition overwrites its ID, title, actions, terms and redirect URI.
@@ -39,7 +39,7 @@ type Config struct {
 	// it could list.
 	Providers func(context.Context) ([]registry.ID, error)
 
-	// Wait counts from the first attempt to publish a table.
+	// Wait is measured from the first attempt to publish a table.
 	Poll       time.Duration `default:"15m" min:"1s" max:"24h" help:"how often to poll vaults for members who joined or left: 1s to 24h"`
 	Wait       time.Duration `default:"6h" max:"168h" help:"how long a table waits for an unreachable vault: 0 to 168h"`
 	MaxMembers int           `default:"100000" min:"1" help:"maximum members per vault; no table is published while a vault exceeds it"`
@@ -48,7 +48,7 @@ type Config struct {
 	Now func() time.Time
 }
 
-// Coalition is safe for concurrent use.
+// Coalition serves one peer comparison, and publishes its tables. It is safe for concurrent use.
 type Coalition struct {
 	Config
 	store     store
@@ -61,7 +61,7 @@ type Coalition struct {
 	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
 	trying   string        // the period that Step last tried to publish
 	tryingAt time.Time     // when Step first tried that period
-	unread   []reading     // a sample of the members that the last count could not read
+	unread   []reading     // a sample of the members whose answers the last count could not read
 
 	mu     sync.Mutex
 	status Status
@@ -72,10 +72,10 @@ type offer struct {
 	*company.Offers
 }
 
-// Status is only for the operator, because its numbers are exact.
+// Status describes the coalition's state. Only the operator may see it, because its numbers have no noise added.
 type Status struct {
 	Benchmark string               `json:"benchmark"`
-	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
+	Problem   string               `json:"problem,omitzero"` // why the coalition is not ready, or ""
 	Failure   string               `json:"failure,omitzero"` // the error of the last poll or count
 	Gates     map[registry.ID]Gate `json:"gates"`            // the gates that have members or are unreachable
 	Polled    time.Time            `json:"polled,omitzero"`  // when the gates were last polled
@@ -85,7 +85,7 @@ type Status struct {
 	Count     *Count               `json:"count,omitzero"` // the last count since the process started
 }
 
-// Gate is the status of one provider's gate.
+// GateStatus is the status of one provider's gate.
 type Gate struct {
 	Members int    `json:"members"`          // grants that are not known to have ended
 	Problem string `json:"problem,omitzero"` // the error of the last poll
@@ -120,7 +120,7 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	return c, c.load(ctx)
 }
 
-// CheckOffer checks the format of Config.Listing. It needs neither the coalition's key nor its record.
+// CheckOffer validates a value for Config.Listing. It needs neither the coalition's key nor its record.
 func CheckOffer(l grant.Listing, q *compare.Questions) error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err == nil {
@@ -130,7 +130,7 @@ func CheckOffer(l grant.Listing, q *compare.Questions) error {
 	return err
 }
 
-// complete returns the offer of a coalition with this accredited domain.
+// complete fills in the listing's fields that derive from the questions and the coalition's accredited domain.
 func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listing {
 	l.ID = q.ID
 	l.Title = q.Texts["en"]["title"]
@@ -140,9 +140,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. The gates reject all
-// grants of a suspended coalition. Without this check, such a coalition would publish an empty table, and a period can
-// have only one table.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. Without this check, a suspended
+// coalition, whose grants all gates reject, would publish an empty table that it could never replace.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -170,7 +169,7 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 	return nil
 }
 
-// Status returns what the last poll has found.
+// Status returns the results of the last poll and count, and the next period to publish.
 func (c *Coalition) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,7 +191,7 @@ func (c *Coalition) note(change func(*Status)) {
 	change(&c.status)
 }
 
-// alone calls do while no other poll or count runs.
+// exclusively calls do while no other poll or count runs.
 func (c *Coalition) alone(ctx context.Context, do func() error) error {
 	select {
 	case c.work <- struct{}{}:

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) counts in cell 3*age + value. nextPeriod
-// ends the month, and checks how many members had each outcome.
+// The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) falls in cell 3*age + value. nextPeriod ends the
+// month, and checks how many members had each outcome.
 func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -33,7 +33,7 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 			s.addMember(s.vault, bad)
 		}
 
-		// One passport answers twice: only the newer grant counts.
+		// One passport answers twice, and only its newer grant is counted.
 		twice, _ := s.addMember(s.vault, answer(0, 0))
 		newer := s.storeAnswer(twice, s.vault, "second", answer(0, 1))
 		newer.Iat++
@@ -41,7 +41,7 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 
 		other := s.world.Passport()
 		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
-		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // for other questions
+		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // accepts different questions
 		other.Give(s.vault, terms)
 
 		deactivated, _ := s.addMember(s.vault, answer(0, 0))
@@ -71,7 +71,7 @@ func TestEveryCellGetsNoise(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		noisy := make([]bool, s.Questions.Cells())
-		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 with the chance 3^-60
+		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 throughout with probability 3^-60
 			s.nextPeriod(nil)
 			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
 				noisy[cell] = noisy[cell] || n != 0
@@ -92,7 +92,7 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 		rogue.Must(alice.At(s.vault).Revoke(t.Context(), first.Name))
 		s.nextPeriod(map[Outcome]int{Counted: 1})
 
-		var once sync.Once // Bob revokes just after he was read
+		var once sync.Once // Bob revokes just after his answer is read
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(w, r)
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
@@ -145,7 +145,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 			t.Errorf("got the cells %v and the gates %v, want [0 0 0 0 1 1] and no member at the first vault", got, gates)
 		}
 
-		// After a renewal the receipts name both grants. The member still counts once.
+		// After a renewal, the receipts list both grants, but the member is counted only once.
 		renewed := alice.Give(second, moved)
 		rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
 		s.must(s.Step(t.Context()))
@@ -155,8 +155,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	})
 }
 
-// Three members join: with a link from an active attestor (Counted), from a suspended one (Refused), and with no link
-// (WrongTerms).
+// Three members join: one with an identity link from an active attestor (Counted), one with a link from a suspended attestor
+// (ReadRefused), and one without a link (WrongTerms).
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
@@ -200,14 +200,14 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 			}
 		}
 
-		// The gate returns in time.
+		// The gate recovers before Config.Wait has passed.
 		expectDelayed()
 		unreachable.Serve(unreachable.Gate)
 		s.now = s.now.Add(recountAfter)
 		s.must(s.Step(t.Context()))
 		s.expectPublished(map[Outcome]int{Counted: 2})
 
-		// The gate stays down for longer than the coalition waits.
+		// The gate stays down for longer than Config.Wait.
 		expectDelayed()
 		s.now = s.now.Add(s.Wait)
 		s.must(s.Step(t.Context()))
@@ -250,7 +250,7 @@ func TestPeriodHasOneTable(t *testing.T) {
 		s := newFixture(t)
 		rogue.Must(s.Publish(t.Context(), false))
 		first := s.servedTable()
-		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock is put back
+		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock jumps back a year
 			s.now = at
 			s.must(s.restart(nil))
 			if _, err := s.Publish(t.Context(), true); !errors.Is(err, registry.Conflict) {
@@ -264,14 +264,14 @@ func TestPeriodHasOneTable(t *testing.T) {
 			t.Error("the end of a period that was published early has a table of its own")
 		}
 
-		s.now = s.now.AddDate(0, 3, 0) // the server was off
+		s.now = s.now.AddDate(0, 3, 0) // three months of downtime
 		s.must(s.Step(t.Context()))
 		s.must(s.Step(t.Context()))
 		if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
 			t.Errorf("after three months of downtime: got the status %+v, want 2027-04 published and 2027-05 next", got)
 		}
 
-		s.config.Questions.Every = "quarter" // which overlaps April
+		s.config.Questions.Every = "quarter" // Q2 overlaps April, which is already published
 		s.must(s.restart(nil))
 		if got := s.Status(); got.Next != "2027-Q3" || s.servedTable() != "" {
 			t.Errorf("with other questions: got %+v, and the table %q, want 2027-Q3 next and no table", got, s.servedTable())
@@ -282,7 +282,7 @@ func TestPeriodHasOneTable(t *testing.T) {
 // crashingRows simulates a crash just before or just after a commit. All later updates fail.
 type crashingRows struct {
 	storage.Rows
-	left    *int   // crash points to pass first; each commit has two
+	left    *int   // crash points to skip before crashing; each commit has two
 	observe func() // called at each crash point
 	ended   bool
 }
@@ -310,7 +310,8 @@ func (d *crashingRows) Update(ctx context.Context, fn func(storage.Tx) error) er
 	return err
 }
 
-// TestCrashNeverShowsTwoTables crashes the coalition on each side of each commit of a period, in a period of its own.
+// Each iteration uses a new period, and crashes the coalition at the next crash point: just before or just after one of the
+// period's commits.
 func TestCrashNeverShowsTwoTables(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)

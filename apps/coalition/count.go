@@ -21,35 +21,34 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Outcome is the result for one grant in a count.
+// Outcome classifies one member's grant when the answers are counted.
 type Outcome string
 
-// The outcomes.
 const (
 	Counted    Outcome = "counted"
-	Doubled    Outcome = "doubled"     // a newer grant of the same passport is counted
-	BadAnswer  Outcome = "bad-answer"  // missing, malformed or out of range
+	Doubled    Outcome = "doubled"     // a newer grant from the same passport is counted instead
+	BadAnswer  Outcome = "bad-answer"  // the answer is missing, malformed or out of range
 	WrongTerms Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
-	Refused    Outcome = "refused"     // rejected by the gate (including paused), or a key or link is no longer valid
-	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that has its own outcome
+	Refused    Outcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
+	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
 	Unread     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
-// Outcomes lists them all.
+// Outcomes lists every Outcome.
 var Outcomes = []Outcome{Counted, Doubled, BadAnswer, WrongTerms, Refused, Ended, Unread}
 
 const (
-	readsAtOnce   = 16 // per gate
+	readsAtOnce   = 16 // concurrent reads per gate
 	readTakes     = 30 * time.Second
 	maxSuccessors = 8
 	maxStrands    = 4 // how many of a grant's strands are searched for an answer
 
-	// The timeout for a gate is gateTakes plus memberTakes per member, so a hung gate cannot delay a count for long.
+	// The timeout for a gate is gateTimeout plus timeoutPerMember for each member, so a hung gate cannot delay a count for long.
 	gateTakes   = time.Minute
 	memberTakes = 100 * time.Millisecond
 )
 
-// reading is the result of reading one member.
+// reading is the result of reading one member's answer.
 type reading struct {
 	from, at member // from is the stored grant; at is its last successor, or equals from if it was not replaced
 	outcome  Outcome
@@ -110,7 +109,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	}
 }
 
-// readRest reads the members that have no outcome or are Unread. It returns how many are still Unread.
+// readRest reads the answers of members whose outcome is unset or Unreadable. It returns how many remain Unreadable.
 func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	var work errgroup.Group
 	work.SetLimit(readsAtOnce)
@@ -122,7 +121,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 			})
 		}
 	}
-	_ = work.Wait() // none fails
+	_ = work.Wait() // the goroutines always return nil
 
 	for _, r := range all {
 		if r.outcome == Unread {
@@ -153,7 +152,7 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
-			// These errors are temporary, but treating them as Unread would let one member delay every table.
+			// These errors are temporary, but treating them as Unreadable would let one member delay every table.
 			return Refused
 		case mayPass(err):
 			return Unread
@@ -164,7 +163,7 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 	return Unread
 }
 
-// mayPass reports whether err is temporary, such as an outage or a timeout.
+// isTemporary reports whether a retry may succeed after err, as after an outage or a timeout.
 func mayPass(err error) bool {
 	return err != nil && (vault.Temporary(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled))
 }
@@ -217,8 +216,8 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	return text, err
 }
 
-// tidy removes the members whose grants have ended or have the wrong terms. If a grant was replaced, tidy stores the
-// successor in its place, once the successor has been read and the successor's gate has room.
+// tidy removes the members whose grants have ended or have the wrong terms. It replaces a superseded grant with its successor,
+// provided that the successor was read and its gate is below MaxMembers.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}

@@ -25,7 +25,7 @@ import (
 const questions = `{"v":1,"id":"savings","every":"month","by":{"age":[18,40]},"edges":[0,10,20],
 "texts":{"en":{"title":"Savings","age":"Age","value":"Savings"}}}`
 
-// fixture is a coalition with a real gate. Its clock is its own, so that periods pass while grants stay.
+// fixture is a coalition with a real gate. The coalition has its own clock, so that periods can pass without grants expiring.
 type fixture struct {
 	*testing.T
 	*Coalition
@@ -79,7 +79,7 @@ func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 	return s
 }
 
-// restart opens the coalition's file anew. wrap may be nil.
+// restart reopens the store, and creates a new Coalition on it. If wrap is not nil, the coalition uses the store through wrap.
 func (s *fixture) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 	if s.config.Rows != nil {
 		s.must(s.config.Rows.Close())
@@ -110,7 +110,7 @@ func (s *fixture) get(target string) *httptest.ResponseRecorder {
 // servedTable returns the signed table that the coalition serves, or "".
 func (s *fixture) servedTable() string { return s.get(compare.PathTables).Body.String() }
 
-// request returns the request of the coalition's published offer.
+// request returns the grant request from the coalition's published offer.
 func (s *fixture) request() *grant.Request {
 	return rogue.Must(grant.ParseOffer(string(bytes.TrimSpace(s.get(grant.PathOffers).Body.Bytes())))).Request()
 }
@@ -121,7 +121,7 @@ func answer(age, value int) string {
 	return string(rogue.Must(compare.ParseQuestions(served)).File(compare.Answer{"age": age, "value": value}))
 }
 
-// storeAnswer stores an answer in a new strand, and returns the grant that accepts the offer for it.
+// storeAnswer stores an answer in a new strand, and returns an unsigned grant of that strand that accepts the coalition's offer.
 func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, text string) grant.Content {
 	path := p.AddStrand(v, strand, registry.Granted, gatetest.Purchases).Strand.Path
 	if text != "" {
@@ -136,7 +136,7 @@ func (s *fixture) addMember(v *gatetest.Vault, text string) (gatetest.Passport, 
 	return p, p.Give(v, s.storeAnswer(p, v, "answer", text))
 }
 
-// nextPeriod lets the present period end, and expects its table with these outcomes.
+// nextPeriod ends the current period, and checks that its table is published with the given outcomes.
 func (s *fixture) nextPeriod(want map[Outcome]int) {
 	s.Helper()
 	s.now = s.Status().Due

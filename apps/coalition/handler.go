@@ -28,7 +28,7 @@ func (c *Coalition) Handler() http.Handler {
 	mux.HandleFunc("GET "+grant.PathOffers, func(w http.ResponseWriter, r *http.Request) { c.offer.Load().ServeHTTP(w, r) })
 	mux.HandleFunc("GET "+compare.PathQuestions, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(c.questions) // an error means that the reader has gone
+		_, _ = w.Write(c.questions) // an error means that the client has disconnected
 	})
 
 	mux.HandleFunc("GET "+pathJoined, func(w http.ResponseWriter, r *http.Request) {
@@ -61,7 +61,7 @@ func (c *Coalition) Handler() http.Handler {
 
 		switch {
 		case r.URL.Path == compare.PathTables && (r.Method == http.MethodGet || r.Method == http.MethodHead):
-			if t := c.table.Load(); t != nil && t.Questions == c.Questions.Digest { // the file is empty until there is a table
+			if t := c.table.Load(); t != nil && t.Questions == c.Questions.Digest { // the response is empty until a table is published
 				_, _ = io.WriteString(w, t.Text+"\n")
 			}
 		case c.offer.Load() == nil:

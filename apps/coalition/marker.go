@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/formatversion"
 )
 
-// marker records which periods may already have a published table. It is a separate file that is not backed up, so it
-// survives a rollback of the store. No table is served until the marker covers its period.
+// markerFile records which periods may already have a published table. It is not backed up, so it survives a rollback of the
+// store. No table is served until the marker file covers its period.
 type marker struct {
 	V      int       `json:"v"`
 	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded
@@ -49,7 +49,7 @@ func (m *marker) write(path string) error {
 	return durable.Replace(path, text, 0o600)
 }
 
-// serve records a stored table's period in the marker, and then makes the table public.
+// serve records a stored table's period in the marker file, and then makes the table public.
 func (c *Coalition) serve(r *release) error {
 	if m := *c.marker.Load(); r.End.After(m.End) {
 		m.Period = r.Period

@@ -40,9 +40,9 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 			t.Fatalf("after the restore: got the status %+v, want no second table for January and 2027-02 next", s.Status())
 		}
 
-		// With both store and marker lost, only the operator may publish the period.
+		// If both the store and the marker file are lost, only the operator may publish the period.
 		s.now = s.now.AddDate(0, 0, 10)
-		rogue.Must(s.Publish(t.Context(), false)) // February, early
+		rogue.Must(s.Publish(t.Context(), false)) // publishes February early
 		s.must(os.Remove(s.Marker))
 		backup = nil
 		restore()
@@ -68,7 +68,7 @@ func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 		var proxy faultproxy.Proxy
 		s.vault.Serve(proxy.Handler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
-			// Move the fault to each request in turn, until the read ends before it.
+			// Inject the fault at the first request, then the second, and so on, until the read finishes without reaching it.
 			for at, hit := 0, true; hit; at++ {
 				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
@@ -99,7 +99,7 @@ func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
 	})
 }
 
-// countReads counts the answers that the fixture's vault is asked for.
+// countReads returns a counter of the requests for answer files at the fixture's vault.
 func (s *fixture) countReads() *atomic.Int32 {
 	reads := new(atomic.Int32)
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -111,7 +111,7 @@ func (s *fixture) countReads() *atomic.Int32 {
 	return reads
 }
 
-// listProviders sets the providers that are listed beside the fixture's vault.
+// listProviders makes Config.Providers return the fixture's vault, the providers in more, and err.
 func (s *fixture) listProviders(err error, more ...registry.ID) {
 	s.Providers = func(context.Context) ([]registry.ID, error) {
 		return slices.Concat(more, []registry.ID{s.vault.ID}), err
@@ -169,15 +169,15 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 			}
 		}
 
-		// A paused grant is a refusal, which delays nothing.
+		// A paused grant has the outcome ReadRefused, which does not delay the table.
 		reason.Store(grant.Paused)
 		rogue.Must(s.Publish(t.Context(), false))
 		s.expectPublished(map[Outcome]int{Counted: 1, Refused: 1})
 	})
 }
 
-// With room for one member, the first keeps the second out. One person would then change two counts of the table,
-// which the noise is not made to hide.
+// With MaxMembers = 1, the first member displaces the second. One person could then change two of the table's counts, which the
+// noise is too small to hide.
 func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -197,13 +197,13 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 		if got := s.Status().Count.Ended; !got.Equal(counted) {
 			t.Errorf("the members were read again at %s, though no table could come of it", got)
 		}
-		s.must(s.restart(nil)) // with room for all
+		s.must(s.restart(nil)) // resets MaxMembers to 100
 		s.must(s.Step(t.Context()))
 		s.expectPublished(map[Outcome]int{Counted: 2})
 	})
 }
 
-// MaxMembers applies to each vault. Only a partial table (Publish with true) can be made, without the overfull vault.
+// MaxMembers applies per vault. If one vault exceeds it, only a partial table, which omits that vault, can be published.
 func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -231,7 +231,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 		p.Give(s.vault, wrong)
 		s.addMember(s.vault, answer(0, 2))
 		s.now = s.Status().Due
-		if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
+		if err := s.Step(t.Context()); err == nil { // this count drops the grant with the wrong terms
 			t.Fatal("a table was published while a member had no room")
 		}
 
@@ -244,7 +244,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 	})
 }
 
-// answer(age, value) counts in cell 3*age + value, so the two members are in cells 0 and 4.
+// answer(age, value) falls in cell 3*age + value, so the two members are in cells 0 and 4.
 func TestMoveToFullGateKeepsMember(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -21,10 +21,9 @@ const (
 	batchTakes    = 20 * time.Second
 )
 
-// news is the result of a poll.
 type news struct {
 	revoked  map[member]bool
-	away     int           // gates whose receipts were not fully read; includes gates with no members, as someone may have joined
+	away     int           // number of gates not fully polled, including gates with no known members
 	unlisted error         // the error from listing the providers, if the list is incomplete
 	crowded  []registry.ID // gates at which a grant was dropped because of MaxMembers
 }
@@ -155,9 +154,9 @@ type batch struct {
 	lines   int
 }
 
-// readReceipts reads one batch of receipts. On error, it also returns what it has read. A replaced grant is not removed
-// here, because its successor may be at a gate that Config.Providers does not list. The grant stays a member until a
-// count finds the successor.
+// readReceipts reads one batch of receipts. On error, it also returns the partial batch. A replaced grant is not removed here,
+// because its successor may be at a gate that Config.Providers does not list. The grant stays a member until a count finds the
+// successor.
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTakes)
 	defer cancel()

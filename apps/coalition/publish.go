@@ -20,7 +20,7 @@ import (
 // members see each count as an access to their data.
 const recountAfter = time.Hour
 
-// Count is the result of reading all members once.
+// CountResult is the result of reading all members' answers once.
 type Count struct {
 	Period    string          `json:"period"`
 	Published bool            `json:"published"`
@@ -53,11 +53,11 @@ func (c *Coalition) Run(ctx context.Context) {
 	}
 }
 
-// Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
-// publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count
-// are not reused, because their grants may have been revoked.
+// Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read, publishing is
+// delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not reused, because
+// their grants may have been revoked.
 //
-// A period that began before the marker was created may already have a table, so only Publish can publish it.
+// A period that began before the marker file was created may already have a table, so only Publish can publish it.
 func (c *Coalition) Step(ctx context.Context) error {
 	return c.alone(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -148,7 +148,7 @@ func (c *Coalition) next() compare.Period {
 	return p
 }
 
-// whole returns an error if a table published now would be missing members.
+// checkComplete returns an error if a table published now would be missing members.
 func whole(period compare.Period, n news, unread int) error {
 	var why string
 	switch {
@@ -164,24 +164,24 @@ func whole(period compare.Period, n news, unread int) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table of %s is not published yet: %s", period.Name, why)
 }
 
-// lacking says which answers a table may omit.
+// omissions specifies which answers a table may omit.
 type lacking struct {
 	away    bool // answers that cannot be read now
 	crowded bool // all answers at a gate that has more grants than MaxMembers
 }
 
-// noRoom returns the error for a table that is delayed by a gate with too many members. At such a gate, each member
-// takes a place that another would have had. One member's presence could then change two of the table's counts, but the
-// noise is only sized to hide a change in one.
+// tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, each
+// member displaces another. One member's presence could then change two of the table's counts, but the noise is only sized to
+// hide a change in one.
 func noRoom(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
 }
 
-// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see
-// every count as an access, so publish does not start one that is known to fail. The exception is a gate with too many
-// members, because a count removes ended grants and so may make room at that gate.
+// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
+// their access logs, so publish does not start a count that is certain to fail. It does count when a gate has too many members,
+// because counting removes ended grants and may bring that gate under the limit.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
 	if !may.away {
 		if err := whole(period, n, 0); err != nil {

@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The keys of the rows. Each comment describes the row's value, which is stored as JSON.
+// The store's row keys. Each comment describes the row's value, which is stored as JSON.
 const (
 	keyHead      = "coalition" // a head: the format version, the coalition's ID and the store's creation time
 	keyNewest    = "newest"    // a release: the most recently published table
-	prefixGate   = "gate/"     // "gate/<provider ID>" has a gateRow: the gate's receipt cursor and member count
-	prefixMember = "member/"   // "member/<provider ID>/<grant ID>" has the time the grant was first seen, in Unix seconds
+	prefixGate   = "gate/"     // + provider ID → gateRow: the gate's receipt cursor and member count
+	prefixMember = "member/"   // + "<provider ID>/<grant ID>" → Unix time at which the grant was first seen
 
 	format = 1
 )
@@ -41,10 +41,10 @@ type release struct {
 type gateRow struct {
 	Cursor  string  `json:"cursor"` // the position of the last receipt read
 	Members int     `json:"members"`
-	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that was dropped for lack of room
+	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant dropped because of MaxMembers
 }
 
-// member is a grant to the coalition. It is not verified until a count reads it.
+// member identifies a grant that a holder gave to the coalition. The grant is not verified until a count reads it.
 type member struct {
 	provider registry.ID
 	grant    grant.Name
@@ -57,7 +57,7 @@ type change struct {
 	member
 	live  bool
 	after string // if the change comes from a receipt: the cursor before that receipt
-	swap  bool   // the new member replaces one at the same gate; the old one is removed next, so MaxMembers does not apply
+	swap  bool   // replaces a member at the same gate, which is removed next, so MaxMembers does not apply
 }
 
 type store struct{ rows storage.Rows }
@@ -67,7 +67,7 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	h := head{format, id, now}
 	found := false
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
-		text, _ := r.Get(keyHead) // GetJSON reports the error
+		text, _ := r.Get(keyHead) // GetJSON below reports any error
 		if err := formatversion.CheckJSON("the coalition's data", text, format); err != nil {
 			return err
 		}
@@ -85,9 +85,8 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table, unless the stored table's period ends after start. This commit is the only place where a
-// table's counts are saved, and the table is not served before the commit. A crash therefore cannot produce two tables
-// for one period.
+// release stores a table, unless the previous table's period ends after start. A table's counts are saved only in this commit,
+// and are not served before it, so a crash cannot produce two tables for one period.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
@@ -123,13 +122,13 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 
 // rewind moves a gate's cursor back to the first dropped grant, and returns that cursor. It returns nil if no grant was
 // dropped, or the gate is still full.
-func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
+func (s store) rewind(ctx context.Context, provider registry.ID, limit int) (*string, error) {
 	var row gateRow
 	read := func(r storage.Reader) error {
 		_, err := storage.GetJSON(r, prefixGate+string(provider), &row)
 		return err
 	}
-	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
+	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= limit {
 		return nil, err
 	}
 	cursor := *row.Dropped
@@ -153,10 +152,9 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 // errCrowded means that a gate has more grants than MaxMembers.
 var errCrowded = errors.New("the vault has more members than --max-members allows")
 
-// apply applies changes to one gate's members, and stores cursor unless it is empty. The parameter most limits the
-// number of members. If an addition would exceed that limit, apply drops the addition, applies the other changes, and
-// returns errCrowded.
-func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, most int, now time.Time) error {
+// apply adds and removes members of one gate, and stores cursor unless it is empty. If an addition would raise the member count
+// above limit, apply drops that addition, applies the other changes, and returns errCrowded.
+func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, limit int, now time.Time) error {
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {
 		var row gateRow
@@ -171,7 +169,7 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 			case known:
 				row.Members--
 				err = t.Delete(c.key())
-			case row.Members >= most && !c.swap:
+			case row.Members >= limit && !c.swap:
 				crowded = errCrowded
 				if cursor != "" && row.Dropped == nil {
 					row.Dropped = &c.after

@@ -18,30 +18,30 @@ import (
 // key order.
 const (
 	backupMagic = "dcann-connector-backup\n"
-	frameHeader = 'H' // value: Backup in JSON
+	frameHeader = 'H' // the frame's value is a Backup as JSON
 	frameRow    = 'R'
 )
 
 const (
-	keyFormat    = "connector" // package customers opens only an empty store, or one with this row
+	keyFormat    = "connector" // package customers refuses a non-empty store without this row
 	keyRestoring = "restoring" // replaces keyFormat while a restore is unfinished
-	leases       = "lease/"    // they belong to running connectors, so they are not backed up
-	customerRows = "customer/" // one for each customer of each application
+	leases       = "lease/"    // key prefix; leases belong to running connectors, so backups omit them
+	customerRows = "customer/" // key prefix; one row per customer and application
 
-	batch = 5000 // rows in one transaction of a restore
+	batch = 5000 // rows per transaction during a restore
 )
 
-// Backup describes a backup.
+// BackupInfo describes a backup: its header, and the totals found by reading it.
 type Backup struct {
 	Company registry.ID `json:"company"`
 	Time    time.Time   `json:"time"`
-	Rows    int         `json:"rows,omitzero"` // set once the backup has been read
+	Rows    int         `json:"rows,omitzero"` // set only after the whole backup is read
 
-	// Customers is known once the backup was read. A customer counts once for each application.
+	// Customers is set only after the whole backup is read. A customer is counted once per application.
 	Customers int `json:"-"`
 }
 
-// WriteBackup writes a consistent snapshot of the rows. Connectors can keep using them meanwhile.
+// WriteBackup writes a consistent snapshot of rows to w. Connectors can keep using the store during the backup.
 func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
 	header, err := json.Marshal(Backup{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
 	if err != nil {
@@ -69,12 +69,12 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 	return out.End()
 }
 
-// VerifyBackup reads a backup to its end.
+// VerifyBackup reads the whole backup, and returns an error if it is damaged or truncated.
 func VerifyBackup(backup io.Reader) (Backup, error) {
 	return readBackup(backup, func(string, []byte) error { return nil })
 }
 
-// ReadBackupHeader reads only the start of a backup.
+// ReadBackupHeader reads a backup's header, without verifying the rest.
 func ReadBackupHeader(backup io.Reader) (Backup, error) { return readHeader(frames.NewReader(backup)) }
 
 func readHeader(in *frames.Reader) (b Backup, _ error) {
@@ -113,8 +113,8 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 	}
 }
 
-// Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run
-// again. The restored connector makes new login keys, because those of the backup may have been replaced after a leak.
+// Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run again.
+// Login keys are not restored, because they may have been replaced after a leak; the connector generates new ones.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
 	var format []byte
 	waiting := map[string][]byte{}
@@ -133,7 +133,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 			format = value
 			return empty(ctx, to)
 		}
-		if login.IsKeyRow(key) { // older backups have them
+		if login.IsKeyRow(key) { // older backups contain login keys
 			return nil
 		}
 		waiting[key] = value
@@ -150,13 +150,13 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
 		timelineErr := new(timelineRow).begin(t)
-		markErr := t.Delete(keyRestoring)
-		return errors.Join(writeErr, formatErr, timelineErr, markErr)
+		deleteErr := t.Delete(keyRestoring)
+		return errors.Join(writeErr, formatErr, timelineErr, deleteErr)
 	})
 }
 
-// empty marks a store as being restored, and removes the rows left by a failed restore. It fails if the store
-// has any other rows.
+// prepareRestore flags a store as being restored, and removes the rows left by a failed restore. It fails if the store has any
+// other rows.
 func empty(ctx context.Context, rows storage.Rows) error {
 	for found := batch; found == batch; {
 		err := rows.Update(ctx, func(t storage.Tx) error {

@@ -44,11 +44,11 @@ func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	delete(all, keyTimeline) // each store has its own
+	delete(all, keyTimeline) // differs between stores
 	return all
 }
 
-// backupOf returns a backup of so many customers, and the rows that it must restore.
+// backupOf returns a backup with the given number of customers, and the rows that a restore must produce.
 func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 	content := map[string]string{keyFormat: "{}", "about/1": "true", leases + "news": "{}"}
 	for i := range customers {
@@ -99,7 +99,7 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 		t.Fatalf("second Restore: got %v, want success and only the rows of the second backup", err)
 	}
 
-	// A complete store, or another program's, is never overwritten.
+	// Restore never overwrites a fully restored store, or another program's store.
 	for _, used := range []storage.Rows{to, newRows(t, map[string]string{"gate": "x"})} {
 		before := contentOf(t, used)
 		if _, err := Restore(t.Context(), bytes.NewReader(large), used); err == nil || !maps.Equal(contentOf(t, used), before) {
@@ -136,7 +136,7 @@ func TestRestoredStoreGetsNewTimelineID(t *testing.T) {
 	}
 }
 
-// Backups from before 0.21.0 have the login keys, which may have been replaced since.
+// Backups from before 0.21.0 contain the login keys, which may have been replaced since.
 func TestLoginKeysAreNeitherBackedUpNorRestored(t *testing.T) {
 	const keyRow = "login/key/000600"
 	var earlier, current bytes.Buffer

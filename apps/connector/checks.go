@@ -17,8 +17,8 @@ import (
 
 const healthEvery = 5 * time.Second
 
-// Checks returns the connector's checks. Only its store can fail, because a company that cannot sign anyone in must still
-// receive revocations.
+// Checks returns the connector's readiness checks. Only the store check can fail. The others only warn, because a connector that
+// cannot sign anyone in must still receive revocations.
 func (c *Connector) Checks() readiness.List {
 	var webhooks []string
 	hooks := c.Webhooks.Stats()

@@ -1,6 +1,6 @@
-// Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector
-// is an OpenID Connect provider (package login), a REST API (api) and a webhook sender (webhooks). Package news keeps it up
-// to date, and package customers stores its data.
+// Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector is an
+// OpenID Connect provider (package login), a REST API (api) and a webhook sender (webhooks). Package updates keeps it up to date,
+// and package customers stores its data.
 //
 // Start reading at package customers. Backup and restore are in backup.go.
 package connector
@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Settings are what the company chooses.
+// Settings holds the options that a company sets in the connector's configuration.
 type Settings struct {
 	URL   string        `arg:"URL" help:"issuer URL, where browsers reach --http on your accredited domain; may include a path"`
 	Epoch uint64        `default:"1" help:"the company's epoch; after a sale, sign-ins fail until the new owner raises it"`
@@ -39,34 +39,34 @@ type Settings struct {
 	Offers       []updates.Offer
 }
 
-// Outage is the maximum age of a proof that reads accept while its registry is unreachable. A gate has the
+// MaxStaleDuringOutage is the maximum age of a cached proof that reads accept while its registry is unreachable. A gate has the
 // same default.
 const Outage = time.Hour
 
-// Config is what a Connector needs. The caller closes Rows and the resolvers.
+// Config holds a Connector's settings and dependencies. The caller closes Rows and the resolvers.
 type Config struct {
 	Settings
 	Signer   grant.Signer
 	Rows     storage.Rows
 	Resolver *resolver.Resolver
-	Trust    resolver.Trust // the resolver's
+	Trust    resolver.Trust // the same trust configuration that Resolver uses
 
-	// ReadResolver is used for calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins,
-	// offers, appends and identity links always use Resolver. Default: Resolver.
+	// ReadResolver is used for calls to vaults under stored grants. Its MaxStale is MaxStaleDuringOutage. Sign-ins, offers,
+	// appends and identity links always use Resolver. Default: Resolver.
 	ReadResolver *resolver.Resolver
 
 	Vaults http.RoundTripper // see company.Options.Transport
 	Nodes  http.RoundTripper // see resolver.Options.Transport
 	Hooks  http.RoundTripper // see webhooks.Config.Transport
 
-	// CheckFirstStart is called if Rows are unused, and can refuse that. It may be nil.
+	// CheckFirstStart, if not nil, is called when the store has never been used. If it returns an error, Open fails.
 	CheckFirstStart func(context.Context) error
 
 	Clients *limit.Clients // default: no proxy is trusted
-	Log     *slog.Logger   // default: none
+	Log     *slog.Logger   // default: logs are discarded
 }
 
-// Connector is safe for concurrent use.
+// Connector holds a connector's HTTP handlers and components. It is safe for concurrent use.
 type Connector struct {
 	Public *http.ServeMux // for browsers, vaults and OpenID Connect clients
 	API    http.Handler   // only for the company's applications
@@ -81,7 +81,7 @@ type Connector struct {
 	health  health
 }
 
-// Open checks the settings and the rows. It does not contact any registry or vault. The caller must call Close.
+// Open validates the settings, and opens the store. It does not contact any registry or vault. The caller must call Close.
 func Open(ctx context.Context, config Config) (*Connector, error) {
 	unused, err := inspectStore(ctx, config.Rows)
 	if unused && config.CheckFirstStart != nil {
@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.Mount(c.Public) // not in assemble, because the library would log each route during Check
+	c.Login.Mount(c.Public) // not in assemble, or the OIDC library would log each route during Settings.Check
 	return c, nil
 }
 
@@ -166,7 +166,7 @@ func (c *Connector) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// Close ends the connections to vaults.
+// Close closes the connections to vaults.
 func (c *Connector) Close() {
 	c.company.Close()
 	c.strict.Close()

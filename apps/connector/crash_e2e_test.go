@@ -37,7 +37,8 @@ import (
 
 var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
 
-// personalRecords has a customer's record for each shape. secrets are parts of them that no file of a connector may contain.
+// personalRecords maps each shape to a customer's record. secrets lists substrings of those records that must not appear in any
+// of a connector's files.
 var (
 	personalRecords = map[string]string{
 		"name":    `{"id":"n","name":"Ada Quillfeather"}`,
@@ -47,9 +48,9 @@ var (
 	secrets = []string{"Quillfeather", "countess", "Marrowbone"}
 )
 
-// Connectors are killed at random moments: a single one on the embedded store, and two that share PostgreSQL.
+// The test kills connectors at random moments, in two setups: one connector on the embedded store, and two that share PostgreSQL.
 func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
-	t.Parallel() // the leases of a killed connector last 15 seconds
+	t.Parallel() // slow: a killed connector's leases take 15 seconds to expire
 	t.Run("embedded", func(t *testing.T) {
 		t.Parallel()
 		newFixture(t, "", 1, *seed).runWithKills()
@@ -72,14 +73,14 @@ func (s *fixture) runWithKills() {
 			all = append(all, h)
 			s.logIn(h)
 			if len(all)%3 == 0 {
-				s.logIn(h) // a second login raises no event
+				s.logIn(h) // a second login emits no event
 			} else if len(all) > 1 {
 				s.revoke(h)
 			}
 		}
 	}
 
-	// The first connector leads, since the other starts only in the midst of the first login.
+	// The first connector becomes the leader, because the second is not started until the first login is under way.
 	addCustomers(1)
 	s.awaitWebhooks(all)
 	s.appendAcrossKill(all[0])
@@ -91,7 +92,7 @@ func (s *fixture) runWithKills() {
 	first.start(s.T)
 	testkit.Eventually(s.T, "a refused webhook", func() bool { return slices.ContainsFunc(s.received(), refused) })
 
-	// All connectors die after the application has taken an event, and before they know that.
+	// Kill all connectors after the application has received an event, but before they see its response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
 	testkit.Within(s.T, 5*time.Minute+testkit.Patience, testkit.Condition("a webhook after the outage", func() bool {
@@ -102,7 +103,7 @@ func (s *fixture) runWithKills() {
 	s.victims = s.connectors
 	addCustomers(6)
 
-	// The kills end. The surviving connector must deliver everything.
+	// Stop the kills. The surviving connector must deliver all remaining events.
 	s.victims = nil
 	first.kill()
 	survivor.start(s.T)
@@ -111,7 +112,7 @@ func (s *fixture) runWithKills() {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
 
-	s.loseNotices.Store(true) // only a connector that has taken over the news polls
+	s.loseNotices.Store(true) // forces polling, which the survivor does only if it took over the lease
 	s.revoke(all[0])
 	s.awaitWebhooks(all)
 
@@ -123,14 +124,14 @@ func (s *fixture) runWithKills() {
 
 func refused(a attempt) bool { return !a.accepted }
 
-// holder is a customer with her wallet.
+// holder is a customer and the state of their wallet.
 type holder struct {
 	gatetest.Passport
 	grant  *grant.Grant
-	events []customers.EventType // that the application must get
+	events []customers.EventType // the events that the application must receive
 }
 
-// request builds a form request. header has names and values in turn.
+// request builds a request with a form body. header alternates names and values.
 func request(method, address, path, body string, header ...string) *http.Request {
 	r := rogue.Must(http.NewRequest(method, "http://"+address+path, strings.NewReader(body)))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -144,10 +145,10 @@ const verifier = "a-verifier-of-more-than-forty-three-characters"
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// logIn begins at one connector and ends at the other. It never repeats a login that has brought a code, since that would
-// hide the loss of a customer.
+// logIn signs h in, starting at one connector and finishing at the other. Once a login has returned an authorization code, logIn
+// never repeats it, because that would hide a lost customer.
 func (s *fixture) logIn(h *holder) {
-	s.Pass(0) // a new checkpoint
+	s.Pass(0) // publishes a new checkpoint
 	begin := s.connectors[0]
 	end := s.connectors[len(s.connectors)-1]
 	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
@@ -176,7 +177,7 @@ func (s *fixture) logIn(h *holder) {
 		got, ok := s.send(begin, "token", nil, request("POST", begin.public, "/token", form.Encode()))
 		switch {
 		case !ok: // killed: try again
-		case again && bytes.Contains(got.body, []byte("was used before")): // the kill came after the commit
+		case again && bytes.Contains(got.body, []byte("was used before")): // the connector was killed after it redeemed the code
 			return
 		case json.Unmarshal(got.body, &tokens) != nil || tokens.Access == "":
 			s.Fatalf("the code brings no token: %s %s", got.Status, got.body)
@@ -191,7 +192,7 @@ func (s *fixture) logIn(h *holder) {
 	}
 }
 
-// code returns the code of a login, or "" if a kill has cut that off.
+// code runs a login, and returns its authorization code, or "" if a kill interrupted it.
 func (s *fixture) code(h *holder, begin, end *process) string {
 	jar := rogue.Must(cookiejar.New(nil))
 	query := url.Values{
@@ -251,7 +252,8 @@ func (s *fixture) approve(h *holder, asked *grant.Request) {
 	h.grant = h.Give(s.vault, asked.Approve(s.vault.ID, paths, 1, 0, s.Now()))
 }
 
-// revoke kills a victim at about the time when it takes the notice, stores the event, or sends that.
+// revoke revokes h's grant. It also kills a random victim at about the time when that connector receives the gate's notice,
+// stores the event, or sends the webhook.
 func (s *fixture) revoke(h *holder) {
 	if len(s.victims) > 0 {
 		victim := s.victims[s.random.IntN(len(s.victims))]
@@ -263,7 +265,8 @@ func (s *fixture) revoke(h *holder) {
 	h.events = append(h.events, customers.EventRevoked)
 }
 
-// appendAcrossKill appends a record at the first connector, and repeats that at the last one after a kill.
+// appendAcrossKill appends a record through the first connector. It then kills the last connector, and repeats the request there
+// with the same idempotency key.
 func (s *fixture) appendAcrossKill(h *holder) {
 	const record = `{"id":"1","orderDate":"2026-01-02","seller":"Marrowbone","name":"Tea","orderQuantity":1,"price":"4.50",` +
 		`"priceCurrency":"EUR"}`
@@ -283,7 +286,7 @@ func (s *fixture) appendAcrossKill(h *holder) {
 	}
 }
 
-// get repeats a request until no kill cuts it off.
+// get sends a GET request, and retries it whenever a kill interrupts it.
 func (s *fixture) get(p *process, address, path, token string) []byte {
 	s.Helper()
 	for {
@@ -296,7 +299,7 @@ func (s *fixture) get(p *process, address, path, token string) []byte {
 	}
 }
 
-// awaitWebhooks waits until the application has taken every event that is due.
+// awaitWebhooks waits until the application has accepted every expected event.
 func (s *fixture) awaitWebhooks(all []*holder) {
 	s.Helper()
 	testkit.Until(s.T, func() error {
@@ -326,12 +329,12 @@ func (s *fixture) checkCustomers(p *process, all []*holder) {
 	}
 }
 
-// checkEvents compares the webhooks with the API's list, and that with what the customers have done.
+// checkEvents checks that the API's event list matches the customers' actions, and that the webhooks match that list.
 func (s *fixture) checkEvents(p *process, all []*holder) {
 	var list struct{ Events []customers.Event }
 	storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/events?limit=100", secret), &list))
 	kinds := map[registry.ID][]customers.EventType{}
-	before := map[string]string{} // for each event, the same customer's previous one
+	before := map[string]string{} // maps an event's ID to the ID of the same customer's previous event
 	last := map[registry.ID]string{}
 	for _, e := range list.Events {
 		who := e.Data.Customer
@@ -362,12 +365,12 @@ func (s *fixture) checkEvents(p *process, all []*holder) {
 	}
 }
 
-// checkFiles searches store, backup and log for personal data, plain and in base64. The passport must be found in store and
-// backup, which shows that the search can read them.
+// checkFiles searches the store, a backup and the server log for personal data, as plain text and in base64. The passport ID must
+// be found in the store and the backup, which shows that the search can read them.
 func (s *fixture) checkFiles(p *process, h *holder) {
 	backup := filepath.Join(s.TempDir(), "backup")
 	proc.Output(s.T, exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup))
-	p.end(os.Interrupt) // which completes the log
+	p.end(os.Interrupt) // a clean shutdown flushes the server log
 	const log = "the log"
 	files := map[string][]byte{log: []byte(s.log())}
 	for _, file := range append(rogue.Must(filepath.Glob(filepath.Join(p.data, "*.db"))), backup) {

@@ -44,7 +44,7 @@ const (
 	callback = "https://app.shop.example/back"
 )
 
-// fixture is connectors of the real binary on one store, a real gate, and an application's webhook.
+// fixture runs connector processes that share one store, a real gate, and an application's webhook endpoint.
 type fixture struct {
 	*testing.T
 	*gatetest.World
@@ -52,13 +52,13 @@ type fixture struct {
 	connectors []*process
 
 	random       *rand.Rand
-	victims      []*process               // that may be killed now
-	lastDuration map[string]time.Duration // by the last request of each kind
-	interrupted  int                      // requests that a kill has cut off
+	victims      []*process               // the connectors that may currently be killed
+	lastDuration map[string]time.Duration // duration of the last request of each kind
+	interrupted  int                      // number of requests interrupted by a kill
 
 	loseNotices, webhookDown, killAtWebhook atomic.Bool
 
-	unanswered string // the event at which killAtWebhook has killed
+	unanswered string // ID of the event whose delivery triggered killAtWebhook
 
 	mu       sync.Mutex
 	attempts []attempt
@@ -67,7 +67,7 @@ type fixture struct {
 // attempt is one request to the webhook.
 type attempt struct {
 	customers.Event
-	header, body string // webhook-id, and the event as it came
+	header, body string // the Webhook-Id header and the raw body
 	accepted     bool
 }
 
@@ -165,7 +165,8 @@ func (s *fixture) notice(w http.ResponseWriter, r *http.Request) {
 	proxy.ServeHTTP(w, r)
 }
 
-// webhook is the application's endpoint. It records each attempt, and refuses or kills as the fixture's switches say.
+// webhook is the application's endpoint. It records each delivery attempt. It responds with 503 if webhookDown is set, and kills
+// all connectors if killAtWebhook is set.
 func (s *fixture) webhook(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	a := attempt{header: r.Header.Get("Webhook-Id"), body: string(body), accepted: !s.webhookDown.Load()}
@@ -194,7 +195,7 @@ func (s *fixture) received() []attempt {
 	return slices.Clone(s.attempts)
 }
 
-// transport keeps no connection, since a kill would leave it dead.
+// transport disables keep-alives, because a kill would leave dead connections in the pool.
 var transport = &http.Transport{DisableKeepAlives: true}
 
 type reply struct {
@@ -237,7 +238,7 @@ func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Requ
 	return reply{}, false
 }
 
-// log returns what all runs of all connectors have logged.
+// log returns the combined server logs of every run of every connector.
 func (s *fixture) log() string {
 	var all strings.Builder
 	for _, p := range s.connectors {
@@ -253,14 +254,14 @@ func (s *fixture) log() string {
 // process is one connector, which may be down.
 type process struct {
 	binary, config, data string
-	public, api          string // addresses
+	public, api          string // listen addresses
 
 	mu   sync.Mutex
 	runs []*proc.Process
-	up   bool // the last run has not been ended
+	up   bool // the last run has not been stopped
 }
 
-// start returns when the connector answers. It does nothing if that runs.
+// start starts the connector, and waits until it serves requests. It does nothing if the connector is already running.
 func (p *process) start(t *testing.T) {
 	t.Helper()
 	p.mu.Lock()
@@ -286,7 +287,7 @@ func (p *process) start(t *testing.T) {
 
 func (p *process) kill() { p.end(os.Kill) }
 
-// killAfter returns a function that waits for the kill.
+// killAfter kills the connector after d. It returns a function that waits until the kill has happened.
 func (p *process) killAfter(d time.Duration) (wait func()) {
 	done := make(chan struct{})
 	time.AfterFunc(d, func() {

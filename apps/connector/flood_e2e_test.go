@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Of 300 refused requests, some but fewer than 50 may be logged. This test needs the binary, because zitadel/oidc writes to
-// the default logger of the process.
+// Of 300 rejected requests, at least one but fewer than 50 must be logged. This test needs the real binary, because zitadel/oidc
+// writes to the process's default logger.
 func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
 

@@ -14,19 +14,20 @@ import (
 // keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
 const keyTimeline = "history"
 
-// timelineRow distinguishes a store from the company's other stores, so that its backups do not expire theirs.
+// timelineRow identifies the store's timeline, so that backup retention never deletes the backups of the company's other stores.
 type timelineRow struct {
 	ID string `json:"id"` // random
 
-	// BackedUp is the time of the last backup. A later backup shows that the store was rolled back.
+	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible replaces BackedUp while that is in the far future. BackedUp stays, because the present clock may be the wrong one.
+	// Credible is the time of the last backup that was not dated in the far future. It is used while BackedUp is in the far
+	// future. BackedUp is not overwritten, because the current clock may be the one that is wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 
-// Timeline returns the timeline of an open connector's store, and creates it if there is none. It writes nothing otherwise, so it
-// works on a full disk or a read-only database.
+// Timeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline exists, Timeline
+// writes nothing, so it works on a full disk or a read-only database.
 func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
 	var row timelineRow
 	err := rows.View(ctx, row.read)
@@ -35,7 +36,7 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
-			if _, err := t.Get(keyFormat); err != nil { // a store that has lost its data must stay empty for the restore
+			if _, err := t.Get(keyFormat); err != nil { // a store that has lost its data must stay empty, so that it can be restored
 				return err
 			}
 			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first
@@ -50,7 +51,8 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 	return lastbackup.NewTimeline(row.ID), nil
 }
 
-// NoteBackup records a backup at t, unless the store knows a later one. It returns the timeline, and the time of its last backup.
+// RecordBackup stores t as the time of the last backup, unless a later time is already stored. It returns the store's timeline
+// and the time of its last backup.
 func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
 	timeline, err := Timeline(ctx, rows)
 	if err != nil {
@@ -74,7 +76,7 @@ func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup
 	return timeline, row.lastBackup(), err
 }
 
-// note adds a backup at t, which may be zero, and reports whether that has changed the row.
+// note records a backup taken at t, and reports whether the row changed. A zero t changes nothing.
 func (row *timelineRow) note(t time.Time) bool {
 	before := *row
 	if t.After(row.BackedUp) {
@@ -93,7 +95,7 @@ func (row *timelineRow) lastBackup() time.Time {
 	return row.BackedUp
 }
 
-// inFarFuture allows for a clock that is set to the wrong time zone.
+// inFarFuture reports whether t is over a day ahead. The margin tolerates a clock that is set to the wrong time zone.
 func inFarFuture(t time.Time) bool { return time.Until(t) > 24*time.Hour }
 
 func (row *timelineRow) read(r storage.Reader) error {

@@ -13,8 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Claims returns the claims of a kind that are in known, in the form that an attestation demands. It adds age_over_18
-// from birthdate, and name from given_name and family_name. A claim of a wrong form is left out, and is in the error.
+// NormaliseClaims selects from known the claims that belong to kind, and converts them to the form that an attestation requires.
+// It derives age_over_18 from birthdate, and name from given_name and family_name. A malformed claim is omitted and reported in
+// the error; the valid claims are still returned.
 func Claims(kind grant.LinkKind, known map[string]any, now time.Time) (claims map[string]any, wrong error) {
 	claims = map[string]any{}
 	for _, name := range kind.Claims() {
@@ -48,7 +49,8 @@ func inFuture(value any, now time.Time) bool {
 
 var ibanForm = regexp.MustCompile(`^[A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}$`)
 
-// cause says why a tidied value was refused, or is nil if CheckClaim says it as well. It leaves the value out, for logs.
+// cause explains why a normalised value was rejected, or returns nil if CheckClaim's error is specific enough. The error omits
+// the value, because it is logged.
 func cause(name string, value any) error {
 	switch text, _ := value.(string); {
 	case name != "iban":
@@ -59,7 +61,7 @@ func cause(name string, value any) error {
 	return errors.New("the claim iban: expected two letters, two check digits, and 11 to 30 letters or digits")
 }
 
-// derived returns a claim that follows from others, or nil.
+// derived computes a missing claim from other claims. It returns nil if it cannot.
 func derived(name string, known, claims map[string]any, now time.Time) any {
 	given, _ := known["given_name"].(string)
 	family, _ := known["family_name"].(string)
@@ -80,7 +82,8 @@ var (
 	separator = strings.NewReplacer("-", "", ".", "", "/", "", "(", "", ")", "")
 )
 
-// tidy undoes the usual ways to write a value. What it cannot read, it leaves for CheckClaim to refuse.
+// tidy converts common spellings of a claim's value to the canonical form. It leaves an unrecognised value for CheckClaim to
+// reject.
 func tidy(name string, value any, now time.Time) any {
 	if parts, ok := value.(map[string]any); ok && name == "address" {
 		parts = maps.Clone(parts)
@@ -120,10 +123,10 @@ func tidy(name string, value any, now time.Time) any {
 	return text
 }
 
-// AddressParts are the members of an address, in the order in which they are written.
+// AddressParts lists the members of the address claim, in display order.
 var AddressParts = []string{"formatted", "street_address", "postal_code", "locality", "region", "country"}
 
-// InWords returns the claims of an attestation as one line, such as: phone_number=+33612345678.
+// FormatClaims returns the claims of an attestation as one line, such as: phone_number=+33612345678.
 func InWords(a grant.Attested) string {
 	var all []string
 	for _, name := range a.Kind.Claims() {

@@ -1,5 +1,5 @@
-// Package attest has what an attestor and a wallet share (FORMAT.md, "The attestor's routes"): the routes, the wallet's
-// side of a login, and the claims as people and other systems write them. Start reading at login.go.
+// Package attest holds the code that attestors and wallets share (FORMAT.md, "The attestor's routes"): the route definitions, the
+// wallet's side of a login, and the normalisation and formatting of claims. Start reading at login.go.
 package attest
 
 import (
@@ -11,16 +11,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The paths on an attestor's accredited domain.
+// The URL paths that an attestor serves on its accredited domain.
 const (
 	PathIssuer    = "/dcann/attestor/"
 	PathMetadata  = vault.WellKnown + "/dcann/attestor"
 	PathAuthorize = PathIssuer + "authorize"
-	PathCallback  = PathIssuer + "callback" // the redirect URI at its OpenID Connect provider
+	PathCallback  = PathIssuer + "callback" // the redirect URI registered with the identity provider
 	PathToken     = PathIssuer + "token"
 )
 
-// AccountLinked says that the account has a live link to another passport.
+// AccountLinked is the error reason for an account that is already linked to another passport.
 const AccountLinked grant.Reason = "account-linked"
 
 // Origin returns the scheme and host of an accredited domain.
@@ -31,7 +31,7 @@ func Origin(domain string) string {
 	return "https://" + domain
 }
 
-// Metadata is that of RFC 8414.
+// Metadata is an attestor's OAuth authorization server metadata (RFC 8414).
 type Metadata struct {
 	Issuer         string   `json:"issuer"`
 	Authorize      string   `json:"authorization_endpoint"`
@@ -50,7 +50,7 @@ type Metadata struct {
 	Wallets   []string        `json:"dcann_wallets"`
 }
 
-// Answer is the answer at PathToken: an attestation, or a refusal of RFC 6749.
+// TokenResponse is the response at PathToken: an attestation, or an OAuth error (RFC 6749).
 type Answer struct {
 	Attestation string       `json:"attestation,omitzero"`
 	Error       string       `json:"error,omitzero"`
@@ -58,7 +58,7 @@ type Answer struct {
 	Reason      grant.Reason `json:"reason,omitzero"`
 }
 
-// OnLoopback reports whether a browser takes an address for an http URL, without a fragment, on its own machine.
+// IsLoopbackURL reports whether address is an http URL without a fragment that a browser resolves to its own machine.
 func OnLoopback(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.User != nil {

@@ -21,17 +21,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Attestor is the server of one attestor, as a wallet calls it.
+// Client is a wallet's client for one attestor's server.
 type Attestor struct {
-	Kinds []grant.LinkKind // that it attests; at least one
+	Kinds []grant.LinkKind // the kinds of identity link that the attestor issues; never empty
 
 	origin    string
 	transport http.RoundTripper
-	ahead     time.Duration // how far its clock is ahead of ours
+	ahead     time.Duration // how far the attestor's clock is ahead of the local clock
 }
 
-// Discover returns the server on the domain in an attestor's proved record. The attestor has chosen the address, so
-// transport should be guarded. No redirect is ever followed. The error's kind is NotFound or Unavailable.
+// Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor controls
+// that address, so transport should guard against requests to internal hosts. Redirects are never followed. The error's kind is
+// NotFound or Unavailable.
 func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Attestor, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
 		"ask that attestor to send you the link as a file", id, domain)
@@ -47,7 +48,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 	}
 
 	for _, vct := range m.Scopes {
-		if kind, err := grant.ParseLinkKind(vct); err == nil { // a later release may have more kinds
+		if kind, err := grant.ParseLinkKind(vct); err == nil { // skip kinds that only a later release knows
 			a.Kinds = append(a.Kinds, kind)
 		}
 	}
@@ -61,7 +62,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 	return a, nil
 }
 
-// call gets a path, or posts a form to it, and decodes the answer if that is JSON.
+// call sends a GET request to path, or a POST if form is not nil, and decodes the response if it is JSON.
 func (a *Attestor) call(ctx context.Context, path string, form url.Values, into any) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -84,19 +85,19 @@ func (a *Attestor) call(ctx context.Context, path string, form url.Values, into 
 		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s is unavailable: status %d",
 			a.origin, answer.StatusCode)
 	}
-	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // the caller misses what it needs
+	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // on error, the caller finds required fields missing
 	return answer, nil
 }
 
-// Login is one login at an attestor.
+// Login is a login in progress at an attestor.
 type Login struct {
-	URL string // to open in the browser
+	URL string // the authorization URL to open in the browser
 
 	attestor                  *Attestor
 	redirect, state, verifier string
 }
 
-// Begin begins a login, which ends when the browser comes to redirect.
+// BeginLogin starts a login. When the holder has logged in, the attestor sends the browser to redirect.
 func (a *Attestor) Begin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
 	l := &Login{attestor: a, redirect: redirect, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
 	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirect, Scopes: []string{kind.VCT()},
@@ -109,8 +110,8 @@ func (l *Login) owns(answer url.Values) bool {
 	return subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(l.state)) == 1
 }
 
-// Finish takes the query with which the browser has come back, and returns the attestation, which is not verified yet.
-// by is an auth key of the passport. The error is AccountLinked, or of kind Forbidden or Unavailable.
+// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. by must be one
+// of the passport's auth keys. The error is AccountLinked, or of kind Forbidden or Unavailable.
 func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
 	switch {
@@ -146,8 +147,8 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	return attestation, nil
 }
 
-// LogIn leads a login whose browser runs on this machine (RFC 8252). It gives open the URL for the browser, and waits
-// until that has come back or ctx is done. The errors are those of Finish, and the cause of ctx.
+// LogIn runs a login with a browser on this machine (RFC 8252). It calls open with the authorization URL, and waits until the
+// browser is redirected back or ctx is done. It returns the errors of Finish, or the cause of ctx.
 func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
 	listener, err := httpservice.ListenTCP("127.0.0.1:0")
@@ -159,7 +160,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if !l.owns(r.URL.Query()) { // any page can send the browser here
+		if !l.owns(r.URL.Query()) { // any web page can redirect the browser here
 			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
 			return
 		}

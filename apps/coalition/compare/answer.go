@@ -11,21 +11,22 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// AnswerFile is the name of an answer in its strand. It has at most MaxAnswer bytes.
+// AnswerFile is the name of the file that holds a member's answer, in the member's strand. MaxAnswerSize is its size limit in
+// bytes.
 const (
 	AnswerFile = "answer.json"
 	MaxAnswer  = 1024
 )
 
-// Answer has, for the name of each question, the index of a range.
+// Answer maps each question's name to the index of the range that a member chose.
 type Answer map[string]int
 
-// StrandID returns the id that wallets give the strand of an answer.
+// StrandID returns the ID of the strand in which wallets store the answer to these questions.
 func (q *Questions) StrandID(coalition registry.ID) string {
 	return q.ID + "-" + string(coalition[len(coalition)-6:])
 }
 
-// ParseAnswer reads an answer to these questions. The error's kind is Invalid, and its text has no part of the answer.
+// ParseAnswer parses an answer file for these questions. The error's kind is Invalid, and its message never quotes the answer.
 func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	var members map[string]jsontext.Value
 	var digest registry.Digest
@@ -48,7 +49,7 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	return a, nil
 }
 
-// File returns the content of AnswerFile.
+// EncodeAnswer returns the contents of AnswerFile for a.
 func (q *Questions) File(a Answer) []byte {
 	text := []byte(`{"questions":"` + q.Digest + `"`) // a digest needs no escapes
 	for _, name := range q.Names() {
@@ -65,7 +66,7 @@ func (q *Questions) Cell(a Answer) (cell int) {
 	return cell
 }
 
-// IsStrandID reports whether id is the result of StrandID for any questions of a coalition.
+// IsStrandID reports whether StrandID could have returned id for this coalition, with any questions.
 func IsStrandID(id string, coalition registry.ID) bool {
 	return strings.HasSuffix(id, new(Questions).StrandID(coalition))
 }

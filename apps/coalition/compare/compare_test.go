@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// vectors are shared with the JavaScript client. Their results were computed with exact fractions.
+// vectors holds the test vectors that are shared with the JavaScript client. Their results were computed with exact fractions.
 type vectors struct {
 	Questions  string         `json:"questions"`
 	BadEdits   [][2]string    `json:"badEdits"`
@@ -65,7 +65,7 @@ func TestVectors(t *testing.T) {
 		}
 	}
 
-	// Invalid questions and answers are refused. An edit is a pair of old and new text.
+	// Invalid questions and answers are rejected. Each edit is a pair of old and new text.
 	for _, edit := range v.BadEdits {
 		if _, err := ParseQuestions([]byte(strings.ReplaceAll(v.Questions, edit[0], edit[1]))); !errors.Is(err, registry.Invalid) {
 			t.Errorf("questions with %s: got %v, want Invalid", edit[1], err)
@@ -81,7 +81,7 @@ func TestVectors(t *testing.T) {
 
 	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
 	answer := Answer{"age": 2, "income": 1, Value: 4}
-	const wantCell = (2*3+1)*5 + 4 // of 3 ranges of income and 5 of the value
+	const wantCell = (2*3+1)*5 + 4 // income has 3 ranges, and value has 5
 	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
 		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
 	}
@@ -121,13 +121,13 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 		t.Fatalf("VerifyTable = %+v, %v, want %+v", got, err, table)
 	}
 
-	// Each edit replaces one text of the payload, which is then signed correctly.
+	// Each edit replaces a substring of the payload. The edited payload is then validly signed.
 	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
 	for _, edit := range [][2]string{
 		{`"v":1`, `"v":2`},
 		{"ln2", "ln3"},                      // another noise parameter
 		{"2027-Q1", "<b>"},                  // not a period
-		{"[18,", "[17,"},                    // other ranges than the questions have
+		{"[18,", "[17,"},                    // ranges that differ from the questions'
 		{"[[[", "[[[0,"},                    // one count too many
 		{"[[[", "[[[9999999999"},            // an absurd count
 		{`"questions":"`, `"questions":"A`}, // a wrong digest of the questions
@@ -152,7 +152,7 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 
 func seededBits(seed byte) io.ByteReader { return bufio.NewReader(rand.NewChaCha8([32]byte{seed})) }
 
-// chiSquare compares draws with P(k) = 2^-|k| / 3, in the 25 classes from -12 and less to 12 and more.
+// chiSquare returns the χ² statistic of draws against P(k) = 2^-|k| / 3. It uses 25 bins, from k ≤ -12 to k ≥ 12.
 func chiSquare(draws []int64) (sum float64) {
 	var seen [25]float64
 	for _, k := range draws {
@@ -161,14 +161,14 @@ func chiSquare(draws []int64) (sum float64) {
 	for i, n := range seen {
 		expected := float64(len(draws)) * math.Exp2(-math.Abs(float64(i-12))) / 3
 		if i == 0 || i == 24 {
-			expected *= 2 // the whole tail
+			expected *= 2 // the outer bins include the whole tail
 		}
 		sum += (n - expected) * (n - expected) / expected
 	}
 	return sum
 }
 
-// biased shows heads in 9 of 16 flips.
+// biased is a source of coin flips that come up heads with probability 9/16.
 type biased struct{ io.ByteReader }
 
 func (b biased) ReadByte() (byte, error) {
@@ -180,9 +180,9 @@ func (b biased) ReadByte() (byte, error) {
 	return fair | one&two&three, nil
 }
 
-// The noise that hides single members must be k with the probability 2^-|k| / 3. A chi-square test checks that.
+// The noise that hides individual members must equal k with probability 2^-|k| / 3. A chi-square test checks that.
 func TestNoiseHasItsExactDistribution(t *testing.T) {
-	const limit = 51.2 // for 24 degrees of freedom, at a level of 0.001
+	const limit = 51.2 // critical value for 24 degrees of freedom at p = 0.001
 	draw := func(from io.ByteReader, change func(int64) int64) float64 {
 		counts := make([]int64, 400_000)
 		if err := AddNoise(counts, from); err != nil {
@@ -215,7 +215,7 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 	}
 }
 
-// Noise is the difference of two runs of zero bits. Here they are 802 and 1 bits long.
+// The noise is the difference between the lengths of two runs of zero bits. Here the runs are 802 bits and 1 bit long.
 func TestNoiseIsUnbounded(t *testing.T) {
 	counts := []int64{5}
 	if err := AddNoise(counts, bytes.NewReader(append(make([]byte, 100), 0b100, 0b10))); err != nil || counts[0] != 5+802-1 {
@@ -226,7 +226,8 @@ func TestNoiseIsUnbounded(t *testing.T) {
 	}
 }
 
-// TestRankIntervalContainsTrueRank checks the promise of Low and High: they hold for all of a range, 19 times in 20.
+// In at least 19 of 20 noisy tables, the interval from Rank.Low to Rank.High must contain the true rank of every member in a
+// range.
 func TestRankIntervalContainsTrueRank(t *testing.T) {
 	_, table := loadVectors(t)
 	flips := seededBits(2)

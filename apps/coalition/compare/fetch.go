@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Coalition is a company whose offer asks questions.
+// Coalition is a wallet's client for a company that runs a peer comparison. It holds the verified offer and questions.
 type Coalition struct {
 	ID        registry.ID
 	Party     grant.Party
@@ -21,9 +21,9 @@ type Coalition struct {
 	transport http.RoundTripper
 }
 
-// Fetch gets a coalition's offer from its accredited domain, and the questions whose digest the offer has. company is
-// its proved record. The company has chosen the address, so transport must be guarded. The error's kind is NotFound if
-// the company is no coalition.
+// Fetch downloads a coalition's offer and questions from its accredited domain, and checks the questions against the digest in
+// the offer. company is the coalition's verified record. The company controls the domain, so transport must guard against
+// requests to internal hosts. The error's kind is NotFound if the company is not a coalition.
 func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
@@ -64,7 +64,7 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	return c, err
 }
 
-// Table gets and verifies the whole table. The error's kind is NotFound if there is none yet.
+// Table downloads and verifies the coalition's table. The error's kind is NotFound if no table has been published yet.
 func (c *Coalition) Table(ctx context.Context) (*Table, error) {
 	text, err := c.get(ctx, PathTables, MaxTable)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, err
 	return offers.Get(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
 }
 
-// Counts reports whether a grant accepts the present offer, with links that have not expired.
+// WouldCount reports whether g accepts the coalition's current offer and has no expired identity links.
 func (c *Coalition) Counts(g *grant.Grant, now time.Time) bool {
 	return c.Offer.AcceptedBy(&g.Content) == nil && g.Grantee.Epoch == c.Party.Epoch &&
 		!slices.ContainsFunc(g.Shown(), func(a *grant.Attestation) bool { return a.Exp <= now.Unix() })

@@ -5,9 +5,9 @@ import (
 	"math/bits"
 )
 
-// AddNoise adds discrete Laplace noise with ε = ln 2 to every count: k with the probability 2^-|k| / 3. That is the
-// difference of two runs of fair coin flips. No floating-point number takes part, and no run is cut off, so the
-// distribution is exact. Each bit of coins is a flip: read them from crypto/rand.
+// AddNoise adds discrete Laplace noise with ε = ln 2 to every count: it adds k with probability 2^-|k| / 3. The noise is the
+// difference between the lengths of two runs of fair coin flips. The distribution is exact, because no floating point is used and
+// no run is truncated. Each bit of coins is one flip, so coins must come from crypto/rand.
 func AddNoise(counts []int64, coins io.ByteReader) error {
 	for i := range counts {
 		for _, sign := range []int64{1, -1} {
@@ -21,7 +21,7 @@ func AddNoise(counts []int64, coins io.ByteReader) error {
 	return nil
 }
 
-// tails returns how many flips come before the first head: n with the probability 2^-(n+1).
+// tails returns the number of coin flips before the first head. It returns n with probability 2^-(n+1).
 func tails(coins io.ByteReader) (n int64, _ error) {
 	for {
 		flips, err := coins.ReadByte()

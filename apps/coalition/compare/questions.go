@@ -1,6 +1,5 @@
-// Package compare has the formats and the arithmetic of a comparison with peers: a coalition's questions,
-// a member's answer, the signed table with its noise, and her rank in a group. Only fetch.go does I/O. Start reading at
-// questions.go.
+// Package compare implements the formats and arithmetic of a peer comparison: a coalition's questions, a member's answer, the
+// signed table of noisy counts, and a member's rank within a group. Only fetch.go does I/O. Start reading at questions.go.
 package compare
 
 import (
@@ -21,29 +20,29 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// Where a coalition publishes, on its accredited domain.
+// The URL paths at which a coalition serves its questions and its table, on its accredited domain.
 const (
 	PathQuestions = "/.well-known/dcann-questions"
 	PathTables    = "/.well-known/dcann-benchmarks"
 )
 
-// The limits of questions.
+// Limits on a coalition's questions.
 const (
 	MaxQuestions = 16 << 10 // bytes
 	MaxBy        = 4
-	MaxRanges    = 32 // of one question
+	MaxRanges    = 32 // per question
 	MaxCells     = 2048
-	maxEdge      = 1e15 // JavaScript counts exactly up to here
-	maxWords     = 100  // characters of a text
+	maxEdge      = 1e15 // JavaScript numbers represent integers of this size exactly
+	maxWords     = 100  // characters per text
 )
 
-// Value is the name of the question that members are compared in.
+// ValueQuestion is the name of the question on which members are ranked. The other questions only divide them into groups.
 const Value = "value"
 
-// Edges are the lower ends of the ranges of one question, ascending. The last range has no upper end.
+// Edges holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
 type Edges []int64
 
-// Range returns the index of the range that has n, or -1 if n is below all.
+// Range returns the index of the range that contains n, or -1 if n is below the first range.
 func (e Edges) Range(n int64) int {
 	i, found := slices.BinarySearch(e, n)
 	if found {
@@ -52,7 +51,7 @@ func (e Edges) Range(n int64) int {
 	return i - 1
 }
 
-// Words returns the ranges from first to last in words.
+// FormatRanges describes the ranges with indexes first to last, such as "18 to under 40".
 func (e Edges) Words(first, last int) string {
 	if last == len(e)-1 {
 		return fmt.Sprintf("%d or more", e[first])
@@ -60,19 +59,19 @@ func (e Edges) Words(first, last int) string {
 	return fmt.Sprintf("%d to under %d", e[first], e[last+1])
 }
 
-// Questions are what a coalition asks.
+// Questions defines a coalition's survey: its questions, their ranges, and how often a table is published.
 type Questions struct {
 	V     int                          `json:"v"`
 	ID    string                       `json:"id"`
 	Every string                       `json:"every"` // month, quarter or year
-	By    map[string]Edges             `json:"by"`    // the questions that make groups
-	Edges Edges                        `json:"edges"` // of Value
-	Texts map[string]map[string]string `json:"texts"` // by language: "title", and the name of each question
+	By    map[string]Edges             `json:"by"`    // the questions that divide members into groups
+	Edges Edges                        `json:"edges"` // the ranges of ValueQuestion
+	Texts map[string]map[string]string `json:"texts"` // keyed by language, and then by "title" or a question's name
 
-	Digest registry.Digest `json:"-"` // of the bytes that were parsed
+	Digest registry.Digest `json:"-"` // SHA-256 of the JSON that was parsed
 }
 
-// ParseQuestions checks the size and form of questions. The error's kind is TooLarge or Invalid.
+// ParseQuestions parses and validates a questions file. The error's kind is TooLarge or Invalid.
 func ParseQuestions(text []byte) (*Questions, error) {
 	if len(text) > MaxQuestions {
 		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestions)
@@ -93,7 +92,7 @@ func ParseQuestions(text []byte) (*Questions, error) {
 	return q, q.checkTexts()
 }
 
-// Canonical returns the questions in one form, so that an edit of white space or order does not change their digest.
+// Canonical encodes the questions as deterministic JSON, so that editing white space or key order does not change their digest.
 func (q *Questions) Canonical() ([]byte, error) { return json.Marshal(q, json.Deterministic(true)) }
 
 func (q *Questions) check() error {
@@ -165,10 +164,10 @@ func (q *Questions) checkTexts() error {
 	return nil
 }
 
-// Names returns the names of the questions in the order of a table: those of By alphabetically, then Value.
+// Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then ValueQuestion.
 func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), Value) }
 
-// EdgesOf returns the edges of one of Names, and nil for any other name.
+// EdgesOf returns the edges of the named question, or nil if there is no such question.
 func (q *Questions) EdgesOf(name string) Edges {
 	if name == Value {
 		return q.Edges
@@ -176,7 +175,7 @@ func (q *Questions) EdgesOf(name string) Edges {
 	return q.By[name]
 }
 
-// Cells returns how many cells a table has.
+// NumCells returns the number of cells in a table.
 func (q *Questions) Cells() int {
 	n := len(q.Edges)
 	for _, e := range q.By {
@@ -193,7 +192,7 @@ type Period struct {
 
 var monthsOf = map[string]int{"month": 1, "quarter": 3, "year": 12}
 
-// PeriodAt returns the period that t is in.
+// PeriodAt returns the period that contains t.
 func (q *Questions) PeriodAt(t time.Time) Period {
 	year, month, _ := t.UTC().Date()
 	months := monthsOf[q.Every]

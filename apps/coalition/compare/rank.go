@@ -2,24 +2,25 @@ package compare
 
 import "math"
 
-// MinGroup is the size of the smallest group in which a rank is given.
+// MinGroupSize is the smallest group for which a rank is computed.
 const MinGroup = 200
 
-// Group has, for some questions of By, the first and the last index of the ranges that belong to it. For the other
-// questions it has all ranges.
+// Group selects members by their answers. It maps a question in Questions.By to the first and last index of the selected ranges.
+// A question that is not in the map matches every range.
 type Group map[string][2]int
 
-// Distribution is the sum of a group's cells. Its errors are two standard deviations of the noise.
+// Distribution is a group's histogram over the ranges of ValueQuestion. SizeError and CountError are two standard deviations of
+// the noise.
 type Distribution struct {
 	Size       int64   `json:"size"`
 	SizeError  int64   `json:"sizeError"`
-	Counts     []int64 `json:"counts"` // for each range of Value; not cut off at 0, which would bias the sums
+	Counts     []int64 `json:"counts"` // one per range; can be negative, because clamping would bias sums
 	CountError int64   `json:"countError"`
 
-	rows int // how many cells each count adds up
+	rows int // number of table cells summed into each count
 }
 
-// Distribution adds the cells of a group.
+// Distribution sums the table's cells for group g.
 func (t *Table) Distribution(g Group) Distribution {
 	d := Distribution{Counts: make([]int64, len(t.Edges))}
 	by := t.Names()[:len(t.By)]
@@ -45,19 +46,20 @@ rows:
 	return d
 }
 
-// errorOf returns the error of a sum of cells. The noise of one has the variance 4.
+// errorOf returns two standard deviations of the noise in a sum of cells. Each cell's noise has variance 4.
 func errorOf(cells int) int64 { return int64(math.Ceil(4 * math.Sqrt(float64(cells)))) }
 
-// Rank is the share of a group that has less than a member, in whole percent.
+// Rank is the percentage of a group whose value is lower than a member's.
 type Rank struct {
-	Percent int `json:"percent"` // if she is in the middle of her range
+	Percent int `json:"percent"` // assumes that the member is in the middle of their range
 
-	// Low and High allow for the noise, and for her being the first or the last of her range.
+	// Low and High bound the rank. They allow for the noise, and for the member being anywhere in their range.
 	Low  int `json:"low"`
 	High int `json:"high"`
 }
 
-// Rank returns the rank of an answer whose Value has this index. It is nil for a group below MinGroup.
+// Rank returns the rank of a member whose answer to ValueQuestion is the range with index value. It returns nil if the group is
+// smaller than MinGroupSize.
 func (d Distribution) Rank(value int) *Rank {
 	if d.Size < MinGroup {
 		return nil
@@ -72,8 +74,8 @@ func (d Distribution) Rank(value int) *Rank {
 	return r
 }
 
-// share returns the percentage in the first k ranges, and its error. The conversions keep the compiler from fusing
-// operations, so that every machine, and the JavaScript client, get the same bits.
+// share returns the percentage of the group in the first k ranges, and its margin of error. The float64 conversions stop the
+// compiler from fusing multiply-adds, so that every machine and the JavaScript client compute identical results.
 func (d Distribution) share(k int) (percent, deviation float64) {
 	var below int64
 	for _, n := range d.Counts[:k] {

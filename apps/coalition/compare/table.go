@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The type and the limits of a signed table.
+// The JWT type and the limits of a signed table.
 const (
 	TypTable = "dcann-benchmark+jwt"
 	MaxTable = 64 << 10 // bytes
@@ -22,12 +22,12 @@ const (
 	epsilon  = "ln2"
 )
 
-// Table is what a coalition publishes for one period.
+// Table holds the noisy counts that a coalition publishes for one period.
 type Table struct {
 	*Questions
 	Period string
 	Iat    int64   // seconds since 1970
-	Counts []int64 // by Questions.Cell, with noise; some are negative
+	Counts []int64 // noisy counts, indexed by Questions.Cell; can be negative
 }
 
 type tableClaims struct {
@@ -43,7 +43,7 @@ type tableClaims struct {
 	Counts    jsontext.Value   `json:"counts"`
 }
 
-// Sign returns the table as a signed text. by is a sign key of the coalition.
+// Sign returns the table as a signed JWT. by must be one of the coalition's signing keys.
 func (t *Table) Sign(by grant.Signer) (string, error) {
 	counts, err := json.Marshal(t.nest(t.Counts, t.Names()))
 	if err != nil {
@@ -62,7 +62,7 @@ func (t *Table) Sign(by grant.Signer) (string, error) {
 	return m.Compact(), nil
 }
 
-// nest returns counts as arrays within arrays, one level for each name.
+// nest converts the flat counts to nested arrays, with one level for each question in names.
 func (q *Questions) nest(counts []int64, names []string) any {
 	if len(names) == 1 {
 		return counts
@@ -89,8 +89,9 @@ func (t *Table) flatten(text jsontext.Value, names []string) bool {
 
 var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 
-// VerifyTable returns the table in a text, if it is one for these questions, and the coalition has signed it with a
-// sign key of its proved record that was not retired then. The error's kind is TooLarge, Invalid or BadSignature.
+// VerifyTable parses a signed table, and checks that it is for these questions. The signature must be from a signing key in
+// record, the coalition's verified record, that was not yet retired when the table was issued. The error's kind is TooLarge,
+// Invalid or BadSignature.
 func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTable)
 	if err != nil {

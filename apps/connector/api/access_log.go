@@ -23,8 +23,7 @@ const (
 // interrupted is the logged reason for a response that was cut off without a known cause, for example by a disconnect.
 const interrupted grant.Reason = "interrupted"
 
-// logID returns the hash that identifies a customer in the log. It is a hash because log lines
-// remain after a customer is forgotten.
+// logID returns the pseudonym of a customer in the access log. It is a hash, because log lines outlive the customer's deletion.
 func logID(passport registry.ID) string {
 	sum := sha256.Sum256([]byte("customer " + passport))
 	return hex.EncodeToString(sum[:16])
@@ -32,7 +31,7 @@ func logID(passport registry.ID) string {
 
 // refusalKind groups rejected calls for rate limiting, so that a flood of one kind does not suppress the others.
 type refusalKind struct {
-	application string // empty without a valid secret
+	application string // empty if the request had no valid secret
 	status      int
 }
 
@@ -57,7 +56,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	// A call that has failed may have sent or stored data, so its line is never skipped.
+	// A call that failed, rather than being rejected, may have sent or stored data. Its log line is never rate-limited.
 	if c.begun || status >= http.StatusInternalServerError {
 		line = append(line, "outcome", "failed", "reason", string(reason))
 		if status >= http.StatusInternalServerError {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// logLines receives each line of a log.
+// logLines is a log writer that sends each line to the channel.
 type logLines chan string
 
 func (l logLines) Write(p []byte) (int, error) {
@@ -24,7 +24,7 @@ func (l logLines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// take returns the lines since the last call.
+// take returns the lines logged since the last call.
 func (l logLines) take() (text string) {
 	synctest.Wait()
 	for len(l) > 0 {
@@ -53,7 +53,7 @@ func TestAccessLogHasEachCallAndNothingPrivate(t *testing.T) {
 			_, _ = io.WriteString(w, "private part")
 		})
 
-		// The manual gives this formula.
+		// The manual documents this formula for a customer's log ID.
 		id := fmt.Sprintf("%.16x", sha256.Sum256([]byte("customer "+alice.ID)))
 		s.get(alice.apiPath).expect(200, `"logId":"`+id+`"`)
 		lines.take()

@@ -1,7 +1,7 @@
 // Package api is the connector's REST API, described in openapi.yaml. An application sees only its own customers, and
 // only the data that its scopes cover.
 //
-// Start reading at the routes in api.go. reach.go decides what an application may do.
+// Start reading at the routes in api.go. entitlement.go decides what an application may do.
 package api
 
 import (
@@ -23,24 +23,24 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// DefaultStall is the default of Config.Stall.
+// DefaultStallTimeout is the default of Config.StallTimeout.
 const DefaultStall = time.Minute
 
-// Config is what the API needs.
+// Config holds the API's dependencies and settings.
 type Config struct {
 	Store *customers.Store
 	Rows  storage.Rows // the same rows as Store's; used for idempotency keys
 
-	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike the Store's company, they
-	// never accept a stale proof.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike the Company that Store uses,
+	// neither accepts a stale proof.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 
-	// Ask returns the permission that the named scopes would request in a login at that time.
+	// ScopeRequest returns the access that a login with the named scopes would request at the given time.
 	Ask func(scopes []string, at time.Time) (grant.Ask, error)
 
-	Stall time.Duration // the timeout for a request that makes no progress. Default: DefaultStall
-	Log   *slog.Logger  // default: none
+	Stall time.Duration // limits how long a request may make no progress
+	Log   *slog.Logger  // default: logs are discarded
 }
 
 //go:embed openapi.yaml

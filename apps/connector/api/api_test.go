@@ -15,10 +15,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestResponsesMatchOpenAPI provokes every successful response that openapi.yaml lists. The fixture validates each against it.
-// In the arguments of expect, a leading "!" marks a text that must be absent. The first argument of send is the secret of an
-// application, "shop" or "blog"; get uses "shop". Every holder has the file a.txt with the text "hello". A buyer also has
-// the purchases a (2020-01) and b (futureMonth), and one invalid line.
+// TestResponsesMatchOpenAPI triggers every successful response that openapi.yaml lists, and the fixture validates each response
+// against that file.
+//
+// In the arguments of expect, a leading "!" marks a string that must be absent. The first argument of send is an application's
+// secret, "shop" or "blog"; get uses "shop". Every holder has the file a.txt, which contains "hello". A buyer also has the
+// purchases a (2020-01) and b (futureMonth), and one invalid line.
 func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newFixture(t)
 	s.accreditForPhones()
@@ -86,7 +88,7 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
 
-	// Another application does not see the customer, and a wrong secret sees nothing.
+	// Another application gets 404 for this customer, and a wrong secret gets 401.
 	for _, request := range []string{
 		"GET ",
 		"DELETE ",
@@ -130,8 +132,8 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	s.get(h.apiPath+"/records/purchase?permission=x").expect(403, permanentError("no-permission"))
 }
 
-// An application gets only what its scopes allow, even if the grant allows more. admit takes the application and its scopes:
-// "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends files.
+// An application gets only what its scopes allow, even if the grant allows more. The arguments of admit are the application and
+// its scopes: "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends files.
 func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
@@ -157,7 +159,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s.get(wide.apiPath).expect(200, "!Interest")
 	s.admit(wide, "shop", "interests")
 	s.get(wide.apiPath+"/files/interests.txt").expect(200, "chess")
-	s.admit(wide, "blog", "read", "drop") // one scope's action does not go with the other's files
+	s.admit(wide, "blog", "read", "drop") // one scope's action must not apply to the other scope's files
 	s.send("blog", "GET "+wide.apiPath+"/files", "").expect(200, `{"files":[]}`)
 	s.send("blog", "GET "+wide.apiPath+"/files/a.txt", "").expect(404)
 	s.send("blog", "POST "+wide.apiPath+"/records/purchase", purchase("c", futureMonth), "Idempotency-Key", "1").

@@ -29,7 +29,8 @@ var (
 	nVaults    = flag.Int("vaults", 2, "vaults in BenchmarkExport")
 )
 
-// BenchmarkFile reads a file through the connector and through Go's reverse proxy in turn. The goal is a ratio of at least 0.7.
+// BenchmarkFile reads a file alternately through the connector and through Go's reverse proxy. The goal is at least 0.7 times the
+// proxy's throughput.
 func BenchmarkFile(b *testing.B) {
 	s := newFixture(b)
 	h := s.newHolder(s.vault, nil)
@@ -66,8 +67,9 @@ func BenchmarkFile(b *testing.B) {
 	b.ReportMetric(plain.Seconds()/connector.Seconds(), "of-proxy")
 }
 
-// BenchmarkExport compares an export with the same requests sent straight to the gates: a token, a listing and
-// twelve files for each customer. The goal is at most 2 times. The memory is what the whole process, with its gates, gains.
+// BenchmarkExport compares an export with the same requests sent straight to the gates: a token, a listing and twelve files for
+// each customer. The export should take at most twice as long. The memory metric is the growth of the whole process, including
+// the gates.
 func BenchmarkExport(b *testing.B) {
 	s := newFixture(b)
 	byVault := map[*gatetest.Vault][]*holder{}
@@ -91,7 +93,7 @@ func BenchmarkExport(b *testing.B) {
 	var exported, direct time.Duration
 	var gained uint64
 	for b.Loop() {
-		s.start() // without cached tokens
+		s.start() // restart, to drop cached tokens
 		began := time.Now()
 		s.readDirectly(byVault)
 		direct += time.Since(began)
@@ -113,7 +115,7 @@ func BenchmarkExport(b *testing.B) {
 	b.ReportMetric(float64(gained)/(1<<20), "MiB-gained")
 }
 
-// readDirectly reads every holder's purchases from the gates, with as many workers as an export has.
+// readDirectly reads every holder's purchases from the gates, with as many workers per vault as an export uses.
 func (s *fixture) readDirectly(byVault map[*gatetest.Vault][]*holder) {
 	var workers sync.WaitGroup
 	for v, holders := range byVault {
@@ -136,7 +138,7 @@ func (s *fixture) readDirectly(byVault map[*gatetest.Vault][]*holder) {
 	workers.Wait()
 }
 
-// memoryGained returns by how many bytes the heap's objects and the stacks grow at most while work runs.
+// memoryGained returns the peak growth of heap objects and stacks, in bytes, while work runs.
 func memoryGained(work func()) (most uint64) {
 	used := func() uint64 {
 		samples := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}

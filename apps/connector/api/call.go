@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// call is one request of an application.
+// call is one API request from an application.
 type call struct {
 	*api
 	w           http.ResponseWriter
@@ -29,7 +29,7 @@ type call struct {
 	query       url.Values
 	application customers.Application
 
-	stalled *time.Timer // cancels r's context
+	stalled *time.Timer // cancels r's context if the request stalls
 	renewed time.Time   // when progress last extended the deadlines
 	begun   bool        // the response has started
 	status  int         // 0 unless writeHeader was called
@@ -46,7 +46,7 @@ func (c *call) progress() {
 	c.renewed = now
 	c.stalled.Reset(c.Stall)
 	connection := http.NewResponseController(c.w)
-	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the timer, so that an error can still be sent
+	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the stall timer, so an error can still be sent
 	_ = connection.SetWriteDeadline(now.Add(2 * c.Stall))
 }
 
@@ -79,8 +79,7 @@ func (c *call) json(status int, v any) error {
 	return err
 }
 
-// takes rejects unknown or repeated query parameters, because a mistyped filter would otherwise
-// silently return too much.
+// checkQuery rejects unknown or repeated query parameters, because a mistyped filter would otherwise silently return too much.
 func (c *call) takes(names ...string) error {
 	if _, err := url.ParseQuery(c.r.URL.RawQuery); err != nil {
 		return grant.Errorf(vault.Invalid, "the query cannot be read: %v", err)
@@ -136,13 +135,13 @@ func (c *call) body() ([]byte, error) {
 	return body, nil
 }
 
-// patience is the total time that one step of a request may spend waiting when a gate asks it to retry.
+// retryBudget is the total time that one step of a request may spend waiting when a gate asks it to retry.
 const patience = 10 * time.Second
 
-// patiently retries do after a rate limit, or a temporary error with a short Retry-After. It stops
-// once the response has started.
+// withRetries calls do, and retries it after a rate limit, or a temporary error with a short Retry-After. It stops once the
+// response has started.
 func (c *call) patiently(ctx context.Context, do func() error) error {
-	left := patience // only pauses count, since a step itself may take long
+	left := patience // only waits use up the budget, because do itself may be slow
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
 		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Customers is a page of the list of customers.
+// CustomerPage is one page of the customer list.
 type Customers struct {
 	Customers []Customer  `json:"customers"`
 	Next      registry.ID `json:"next,omitzero"` // the "after" parameter for the next page; empty on the last page
@@ -27,7 +27,7 @@ type Customer struct {
 	Permissions []Permission `json:"permissions"` // oldest first
 }
 
-// Permission is the part of a permission that the application's scopes cover.
+// Permission is the API's representation of a grant. It shows only the part that the application's scopes cover.
 type Permission struct {
 	ID       string           `json:"id"`
 	State    customers.State  `json:"state"`

@@ -32,8 +32,8 @@ func (s *fixture) exportTo(name string) export.Config {
 	}
 }
 
-// An export that is interrupted and then meets a failing vault must end with each record exactly once. Each buyer has two
-// purchases and one invalid line. Bob gets 600 more, so the CSV has 2 + 602 + 2 rows and a header.
+// An export that is interrupted, and then resumed while a vault fails, must finally contain each record exactly once. Each buyer
+// has two purchases and one invalid line. Bob gets 600 more, so the CSV has 2 + 602 + 2 rows and a header.
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newFixture(t)
 	other := s.Vault(unlimited)
@@ -51,7 +51,8 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	for _, name := range []string{"all.ndjson", "all.csv"} {
 		config := s.exportTo(name)
 
-		// First run: the other vault hangs halfway through its customer. The run is interrupted when all others are done.
+		// First run: the other vault hangs partway through its customer's files. The run is interrupted once the other three
+		// customers are done.
 		ctx, interrupt := context.WithCancel(s.Context())
 		intercept(other, futureMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		config.Progress = func(done, _ int) {
@@ -67,7 +68,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 			t.Fatalf("interrupted run: got %+v, %v, want 2 customers, unfinished, and context.Canceled", r, err)
 		}
 		config.Progress = nil
-		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // a crash leaves half a line
+		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // simulate a torn write
 			rogue.Must(0, os.WriteFile(path, append(rogue.Must(os.ReadFile(path)), "99 0 did:dca"...), 0o600))
 		}
 

@@ -21,18 +21,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// all tells call.access to return every usable permission.
+// all makes call.access return every usable grant.
 const all = -1
 
-// strand is one strand under one permission, with the scopes that cover it.
+// strand is a strand as accessed under one grant, with the scopes that cover it.
 type strand struct {
 	accessed
 	location string
-	id       string // shown to the application instead of the vault's address
+	id       string // an opaque ID that applications see instead of the vault's URL
 }
 
-// strands returns the strands that satisfy met, or only the one named in the query. It returns an error if
-// there is none.
+// strands returns the strands covered by a scope that satisfies met. If the query names a strand, it returns only that strand. It
+// returns an error if none is found.
 func (c *call) strands(customer *customers.Customer, what string, met need) (found []strand, _ error) {
 	usable, err := c.access(customer, all, what, met)
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // the scopes without shapes may cover a strand's classes jointly
+		var whole grant.Permission // scopes without shapes can cover a strand's classes together
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)
@@ -104,7 +104,7 @@ func listFiles(c *call) error {
 	}
 
 	var files []file
-	seen := map[[2]string]bool{} // two permissions may cover the same strand
+	seen := map[[2]string]bool{} // two grants may cover the same strand
 	for _, s := range strands {
 		items, err := s.list(c.ctx(), c)
 		if err != nil {
@@ -165,7 +165,7 @@ func copyHeaders(to, from http.Header, names []string) {
 	}
 }
 
-// pass streams a file from the vault to the application.
+// proxyFile streams a file from the vault to the application.
 func (c *call) pass(s strand, name string) error {
 	r, err := http.NewRequestWithContext(c.ctx(), c.r.Method, s.location+(&url.URL{Path: name}).EscapedPath(), nil)
 	if err != nil {
@@ -239,7 +239,7 @@ func appendFile(c *call) error {
 		}
 		err = c.patiently(ctx, try)
 		if errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised) {
-			err = c.patiently(ctx, try) // retry once, because the access now has a new token
+			err = c.patiently(ctx, try) // retry once, because s.access has fetched a new token
 		}
 		return answer, err
 	})

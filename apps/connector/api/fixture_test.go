@@ -47,10 +47,10 @@ var (
 	}
 )
 
-// futureMonth is in the scope "recent" on any day.
+// futureMonth is so far ahead that the scope "recent" always covers it.
 const futureMonth = "2100-01"
 
-// fixture is a real gate, and a company's API with the applications shop and blog, whose secrets are their ids.
+// fixture runs a real gate and a company's API. The API has two applications, shop and blog, whose secrets equal their IDs.
 type fixture struct {
 	testing.TB
 	*gatetest.World
@@ -103,7 +103,7 @@ func template(path string) string {
 	return prefix + "{did}" + collection + suffix + placeholders[collection]
 }
 
-// start starts another connector on the same rows. It shares no memory with earlier ones.
+// start starts a new connector on the same store. It shares no memory with the earlier connectors.
 func (s *fixture) start() {
 	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)
@@ -123,12 +123,12 @@ func (s *fixture) start() {
 type holder struct {
 	gatetest.Passport
 	vault   *gatetest.Vault
-	path    string // of the strand at the vault
+	path    string // the strand's path at the vault
 	grant   *grant.Grant
 	apiPath string // /v1/customers/{did}
 }
 
-// newHolder creates a holder who has granted reading and appending. edit changes the grant, and may be nil.
+// newHolder creates a holder who has granted read and append access. If edit is not nil, it modifies the grant before signing.
 func (s *fixture) newHolder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.path = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
@@ -179,7 +179,7 @@ func (s *fixture) put(h *holder, name, text string) {
 	}
 }
 
-// intercept lets h answer the vault's requests that have part in their method and path. It passes the others to the gate.
+// intercept routes the vault's requests whose "METHOD /path" contains part to h. All other requests go to the gate.
 func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.Method+" "+r.URL.Path, part) {
@@ -198,7 +198,7 @@ type answer struct {
 	readErr error // set if the body was aborted
 }
 
-// send sends a request such as "GET /v1/events". headers are names and values.
+// send sends a request such as "GET /v1/events". headers alternates names and values.
 func (s *fixture) send(secret, request, body string, headers ...string) answer {
 	s.Helper()
 	method, path, _ := strings.Cut(request, " ")
@@ -225,7 +225,8 @@ func (s *fixture) get(path string, headers ...string) answer {
 	return s.send("shop", "GET "+path, "", headers...)
 }
 
-// expect requires a whole answer with this status and these parts. A part after "!" must be absent.
+// expect checks that the response is complete, has the given status, and contains every string in parts. A string that starts
+// with "!" must be absent instead.
 func (a answer) expect(status int, parts ...string) answer {
 	a.s.Helper()
 	ok := a.StatusCode == status && a.readErr == nil
@@ -248,6 +249,6 @@ func (a answer) member(name string) string {
 	return text
 }
 
-// permanentError and temporaryError return the part of an error body that gives its reason.
+// permanentError and temporaryError return the JSON fragment that an error response with this reason must contain.
 func permanentError(reason string) string { return `"reason":"` + reason + `","temporary":false` }
 func temporaryError(reason string) string { return `"reason":"` + reason + `","temporary":true` }

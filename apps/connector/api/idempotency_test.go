@@ -25,8 +25,8 @@ func (s *fixture) expectFileCount(h *holder, n int) {
 	}
 }
 
-// A POST that is repeated with the same key gets the first answer again, and stores nothing more. A buyer starts with 3
-// files. The body has records of two months, so it adds 2.
+// Repeating a POST with the same idempotency key replays the first response, and stores nothing new. A buyer starts with 3 files.
+// The body has records for two months, so it adds 2 files.
 func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
@@ -38,9 +38,9 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s.post(to, "k", "").expect(400, "no records")
 	s.expectFileCount(h, 3)
 
-	first := s.post(to, "k", body).expect(201, "2021-01.", "2021-02.") // a refused request has left its key free
+	first := s.post(to, "k", body).expect(201, "2021-01.", "2021-02.") // the rejected requests did not use up the key
 
-	// Another connector on the same store knows the key too.
+	// Another connector on the same store replays the response too.
 	s.start()
 	if again := s.post(to, "k", body).expect(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
 		t.Error("the answer is not marked as replayed")
@@ -64,8 +64,8 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").expect(201, "2021-03.")
 }
 
-// A key is locked while its request runs, until that connector counts as dead. The holder starts with one file, so 2 files
-// mean that the upload was stored once.
+// An idempotency key is locked while its request runs, until the connector's lease expires. The holder starts with one file, so 2
+// files mean that the upload was stored once.
 func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	s := newFixture(t)
 	h := s.newHolder(s.vault, nil)
@@ -91,7 +91,7 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	// A second connector gets the same request.
 	s.start()
 	s.post(h.apiPath+"/files", "k", "bill").expect(409, temporaryError("in-progress"))
-	s.clockOffset.Store(int64(2 * time.Minute)) // the first connector counts as dead
+	s.clockOffset.Store(int64(2 * time.Minute)) // the first connector's lease expires
 	takeover := s.post(h.apiPath+"/files", "k", "bill").expect(201)
 
 	close(release)
@@ -108,7 +108,8 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	s.admit(files, "shop", "files")
 	s.admit(appendOnly, "shop", "drop")
 
-	// The gate handles the first attempt, but its response is lost. The result is that of the retry.
+	// retryAfterLostResponse sends an append that the gate stores, but whose response is lost. It returns the response to the
+	// retry.
 	retryAfterLostResponse := func(h *holder, route, body string) answer {
 		intercept(s.vault, "POST /"+h.path, func(_ http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
@@ -123,7 +124,7 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	retryAfterLostResponse(files, "/files", "bill").expect(201)
 	s.expectFileCount(files, 2)
 
-	// Without the right to read, the connector cannot find out whether the first attempt arrived.
+	// Without read access, the connector cannot find out whether the first attempt was stored.
 	retryAfterLostResponse(appendOnly, "/files", "bill").expect(409, permanentError("outcome-unknown"))
 	s.expectFileCount(appendOnly, 2)
 	retryAfterLostResponse(records, "/records/purchase", purchase("c", "2021-01")).expect(201)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// link is an identity link. It has claims only if it is currently valid.
+// link is the API's representation of an identity link. Claims is set only if the link is currently valid.
 type link struct {
 	Permission string          `json:"permission"`
 	Kind       grant.LinkKind  `json:"kind"`

@@ -19,23 +19,23 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The row keys. An id is the SHA-256 of the application, passport and idempotency key, so no row reveals the customer.
+// The row key prefixes. An ID is the SHA-256 of the application, passport and idempotency key, so no row reveals the customer.
 const (
-	rowKeys = "api/key/" // id: keyRow in JSON
-	rowAges = "api/age/" // Began/id: an empty value, used for expiry
+	rowKeys = "api/key/" // + ID → keyRow as JSON
+	rowAges = "api/age/" // + "<keyRow.Began>/<ID>" → empty; an index for expiry
 )
 
 const (
 	keyLife    = 24 * time.Hour
 	appendTime = time.Minute                 // the timeout for all files of an append
-	leaseTime  = appendTime + 30*time.Second // how long a key stays in progress after its connector has died
+	leaseTime  = appendTime + 30*time.Second // how long a key stays locked if its connector dies
 )
 
-// appended is the response to an append.
+// appendResponse is the response to an append.
 type appended struct {
 	Permission string   `json:"permission"`
 	Strand     string   `json:"strand,omitzero"`
-	Files      []string `json:"files"` // the names that the gate chose
+	Files      []string `json:"files"` // the file names that the gate assigned
 }
 
 // keyRow is the stored state of an idempotency key.
@@ -45,18 +45,18 @@ type keyRow struct {
 	Request []byte    `json:"request"`
 	Began   time.Time `json:"began"`
 	Until   time.Time `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
-	Sent    bool      `json:"sent,omitzero"`  // a vault may have stored something
+	Sent    bool      `json:"sent,omitzero"`  // the vault may already have stored the data
 	Answer  *appended `json:"answer,omitzero"`
 }
 
-// attempt is one try of an append.
+// attempt is one attempt at an idempotent append.
 type attempt struct {
 	keyRow
 	id   string
 	body []byte
 }
 
-// refusals are the reasons that guarantee that the gate stored nothing.
+// refusals lists the error reasons after which the gate is certain to have stored nothing.
 var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
 	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
 
@@ -144,14 +144,15 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	return storage.PutJSON(tx, rowKeys+t.id, t.keyRow)
 }
 
-// settle ends the lease. If nothing was stored, it deletes the key so that it can be reused.
+// settle ends the lease, and saves the attempt's result. If the vault stored nothing, it deletes the idempotency key so that it
+// can be reused.
 func (t *attempt) settle(tx storage.Tx) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err
 	}
 	var stored keyRow
 	found, err := storage.GetJSON(tx, rowKeys+t.id, &stored)
-	if !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
+	if !found || !stored.Until.Equal(t.Until) { // the row has expired, or another attempt took over the lease
 		return err
 	}
 	t.Until = time.Time{}
@@ -163,7 +164,7 @@ func (t *attempt) settle(tx storage.Tx) error {
 
 func ageKey(began time.Time) string { return fmt.Sprintf("%s%09x/", rowAges, began.Unix()) }
 
-// expire deletes up to 32 keys that were first used before the given time.
+// expire deletes up to 32 idempotency keys that were first used before the given time.
 func expire(tx storage.Tx, before time.Time) error {
 	old, err := customers.DeleteBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
 	for _, key := range old {

@@ -45,13 +45,13 @@ type Problem struct {
 	Status     int          `json:"status"`
 	Detail     string       `json:"detail"`
 	Reason     grant.Reason `json:"reason"`
-	Temporary  bool         `json:"temporary"`           // the same request may succeed later, without anybody's consent
+	Temporary  bool         `json:"temporary"`           // a retry may succeed without new consent from the customer
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
-	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; never with the reason internal
+	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; empty if Reason is vault.Internal
 }
 
-// ErrorLine starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record
-// starts this way.
+// ErrorLinePrefix starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record starts
+// this way.
 const ErrorLine = `{"error":`
 
 func (c *call) problem(err error) Problem {
@@ -115,7 +115,7 @@ func (c *call) refuse(err error) {
 
 	p := c.problem(err)
 	if p.Status >= http.StatusInternalServerError {
-		requestlog.Claim(c.w) // for the access log
+		requestlog.Claim(c.w) // adds a request ID, which the access log includes
 	}
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestProxyFaultsAreReportedAsTemporary injects each proxy fault into each request that a route sends to the gate.
-// The route must answer correctly, or fail temporarily and succeed on a retry. No permission may be suspended.
+// TestProxyFaultsAreReportedAsTemporary injects each proxy fault into each request that a route sends to the gate. The route must
+// either respond correctly, or fail with a temporary error and succeed on a retry. No permission may be suspended.
 func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
@@ -49,7 +49,7 @@ type proxyFixture struct {
 	customer   *holder
 	permission string
 	tries      int
-	wantBody   string // the answer without a fault
+	wantBody   string // the response body when no fault is injected
 }
 
 // newCustomer creates a customer with a permission that suits the route.
@@ -74,7 +74,8 @@ func (p *proxyFixture) grantAgain(edit func(*grant.Content)) {
 	p.permission = p.admit(p.customer, "shop", "purchases")
 }
 
-// try calls the route at a connector that has just started, and judges the outcome. It returns the requests to the gate.
+// try calls the route on a freshly started connector, with rule applied at the proxy, and checks the result. It returns the
+// requests that were sent to the gate.
 func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 	p.tries++
 	key := fmt.Sprint("try-", p.tries)
@@ -123,7 +124,8 @@ func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 	return seen
 }
 
-// expectStoredOnce asks the gate for the file that an answer names. A repeated record may be in two files, and counts once.
+// expectStoredOnce checks that the gate has the file named in the response, and that the append was stored only once. A retried
+// record may be in two files, but must be read back once.
 func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 	files := rogue.Must(p.customer.At(p.vault).Files(p.Context(), p.customer.path))
 	named := false
@@ -131,7 +133,7 @@ func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
 	}
 
-	const before = 3 // files of a new customer
+	const before = 3 // a new customer starts with 3 files
 	count := len(files) - before - (p.tries - 1)
 	if strings.Contains(p.route, "{shape}") {
 		count = strings.Count(p.get(p.customer.apiPath+"/records/purchase?from="+month+"&to="+month).body, id)
@@ -141,7 +143,7 @@ func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 	}
 }
 
-// expectRevokedAtGate runs the jobs that are due in a minute, and expects that the gate then refuses the grant.
+// expectRevokedAtGate advances the clock by a minute, runs the due jobs, and checks that the gate then rejects the grant.
 func (p *proxyFixture) expectRevokedAtGate() {
 	p.clockOffset.Add(int64(time.Minute))
 	jobs := p.store.Jobs()
@@ -164,7 +166,7 @@ func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 		s.url = s.Server(proxy.Handler(forward)).URL
 
 		for _, fault := range faultproxy.Faults {
-			for at := range 2 { // the list of customers, and her records
+			for at := range 2 { // request 0 lists the customers, and request 1 reads the records
 				config := s.exportTo("all.ndjson")
 				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				if r, err := export.Run(s.Context(), config); !errors.Is(err, vault.Unreachable) {

@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// reach is what an application may do under one permission. The grant may allow more, because a wallet reuses any
-// earlier grant that covers a login, even one given for another application.
+// entitlement is what an application may do under one grant. The grant itself may allow more, because a wallet reuses any earlier
+// grant that covers a login, even one given for another application.
 type reach struct {
 	*customers.Permission
-	scopes []grant.Ask // each narrowed to the grant; not merged, so one scope's action never applies to another's shape
+	scopes []grant.Ask // each narrowed to the grant; kept separate, so one scope's action never applies to another's shape
 }
 
 func (c *call) reachOf(p *customers.Permission) reach {
 	r := reach{Permission: p}
 	g := p.Content.Permission
-	if p.Offer != "" { // the grant is exactly what the application has offered
+	if p.Offer != "" { // a grant for an offer is exactly what the application asked for
 		whole := grant.Ask{Permission: g}
 		for _, kind := range p.Links {
 			whole.Links = append(whole.Links, grant.LinkAsk{Kind: kind})
@@ -67,7 +67,7 @@ func (r reach) since() string {
 	return slices.MinFunc(r.scopes, func(a, b grant.Ask) int { return cmp.Compare(a.Since, b.Since) }).Since
 }
 
-// need reports whether a scope allows what a request needs.
+// need reports whether a scope allows the access that a request needs.
 type need func(grant.Ask) bool
 
 func toRecords(action grant.Action, sh shape.Shape) need {
@@ -77,9 +77,9 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// reaches returns the customer's permissions that satisfy met, each reduced to its matching scopes. It returns an error
-// if there is none. They are sorted active first, then by most months, then newest first. Ended permissions are omitted,
-// but if all have ended, the newest is returned.
+// entitlements returns the customer's grants that have a scope satisfying met, each reduced to its matching scopes. It returns an
+// error if there is none. The result is sorted active first, then by most months covered, then newest first. Ended grants are
+// omitted, but if all have ended, the newest is returned.
 func (c *call) reaches(customer *customers.Customer, what string, met need) (found []reach, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -106,16 +106,15 @@ func (c *call) reaches(customer *customers.Customer, what string, met need) (fou
 	return found, nil
 }
 
-// accessed is a reach that can be used now.
+// usableEntitlement is an entitlement with an open session at the vault.
 type accessed struct {
 	reach
 	access *company.Access
 }
 
-// access returns at least one usable reach, and no more than most. It skips a reach that the vault
-// rejects permanently. It fails on an outage, because the response would otherwise be silently
-// incomplete.
-func (c *call) access(customer *customers.Customer, most int, what string, met need) (usable []accessed, _ error) {
+// access opens vault sessions for the entitlements that satisfy met, and returns between 1 and limit of them. It skips a grant
+// that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently incomplete.
+func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []accessed, _ error) {
 	found, err := c.reaches(customer, what, met)
 	if err != nil {
 		return nil, err
@@ -135,7 +134,7 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 			refusal = cmp.Or(refusal, err)
 		default:
 			usable = append(usable, accessed{r, a})
-			if len(usable) == most {
+			if len(usable) == limit {
 				return usable, nil
 			}
 		}
@@ -147,8 +146,8 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 	return usable, nil
 }
 
-// checkProvider requires a fresh proof that the provider is active before new data is sent to it. The access itself may rely
-// on an older proof.
+// checkProvider requires a fresh proof that the provider is active before new data is sent to it, because a.access may rely on a
+// stale proof.
 func (c *call) checkProvider(ctx context.Context, a accessed) error {
 	provider := a.access.Grant().Aud
 	p := resolver.Party(c.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))

@@ -42,7 +42,7 @@ func hasMonths(s grant.Ask) bool {
 	})
 }
 
-// recordFormat returns the media type that the request asks for, and its writer.
+// recordFormat returns the media type that the request asks for, and a function that writes records in that format.
 func (c *call) recordFormat(sh shape.Shape) (mediaType string, write func(*company.RecordFile) error, _ error) {
 	switch format := c.query.Get("format"); {
 	case format == "csv", format == "" && strings.HasPrefix(c.r.Header.Get("Accept"), "text/csv"):
@@ -185,7 +185,7 @@ func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string,
 	byMonth := map[string][][]byte{}
 	var names []string
 	for i, value := range values {
-		_ = value.Compact() // it is valid JSON
+		_ = value.Compact() // cannot fail: the value was parsed above
 		month, err := sh.Month(value)
 		if err != nil {
 			return nil, "", grant.Errorf(vault.Invalid, "record %d: %v. Nothing was appended", i+1, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/contract"
 )
 
-// Routes lists the patterns of the API for the tests outside this package.
+// Routes exposes the API's route patterns to the external test package.
 func Routes() []string { return slices.Sorted(maps.Keys(routes)) }
 
 func TestOpenAPIListsEveryRoute(t *testing.T) {

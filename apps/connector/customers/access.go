@@ -43,7 +43,7 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	}
 }
 
-// connect renews the access a, or creates one if a is nil. It updates the permission from the vault's response.
+// connect renews the token of a, or opens a new vault session if a is nil. It updates the permission from the vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
@@ -61,14 +61,14 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// recheck is like connect, but for a scan of all customers. It adds no cache entries, so a scan does not evict
-// customers in use. For an active permission it also skips the lookup of the holder, because registry events report
+// recheck is like connect, but for a scan of all customers. It adds no cache entries, so a scan does not evict the sessions of
+// active customers. For an active permission it also skips the registry lookup of the holder, because the event stream reports
 // the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stored()
 	cached, _ := s.accesses.GetIfPresent(p.Grant)
 	if cached != nil {
-		g = cached.Grant() // reads need the whole grant
+		g = cached.Grant() // p.stored() may be partial, and reads need the full grant
 	}
 
 	resume := s.company.Resume
@@ -77,8 +77,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	}
 	a, refusal := resume(ctx, g)
 
-	// Drop the cached access, because the vault may allow less than before. Keep it during an outage, when the next
-	// read needs it.
+	// Drop the cached session, because the vault may allow less than before. Keep it during an outage, because reads cannot open
+	// a new session then.
 	if !Passing(refusal) {
 		s.accesses.Invalidate(p.Grant)
 	}
@@ -88,7 +88,7 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	return s.noteAnswer(ctx, p, a, refusal)
 }
 
-// noteAnswer updates a permission from the vault's response. It returns refusal, or the store's error if the update
+// applyVaultResponse updates a permission from the vault's response. It returns refusal, or the store's error if the update
 // fails.
 func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
@@ -118,20 +118,20 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 	return refusal
 }
 
-// endIfVoided revokes a permission if the company's own record proves a sale or a revoked accreditation. No vault's word
-// does that.
+// endIfVoided revokes a permission if the company's own verified record shows that it was sold or lost its accreditation. A
+// vault's claim alone is not trusted for that.
 func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
 	why := s.company.Voided(ctx, held.stored())
 	if why == "" {
 		return false, nil
 	}
 	return true, s.db.update(ctx, func(t *tx) {
-		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // now, unless overdue
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // end caps this at now
 	})
 }
 
-// Passing reports whether an error is a transient outage, which says nothing about a permission. TooLarge counts as an
-// outage, because only a proxy would reject a token request as too large.
+// IsOutage reports whether err is a transient failure, which reveals nothing about a permission's state. TooLarge is treated as
+// an outage, because only a proxy would reject a token request as too large.
 func Passing(err error) bool {
 	why := grant.ReasonOf(err)
 	if err == nil || why == grant.Paused {
@@ -169,7 +169,7 @@ func (s *Store) Forget(ctx context.Context, application string, passport registr
 // giveUpTime is how long GiveUp and Forget wait for vaults.
 const giveUpTime = 5 * time.Second
 
-// release lets fn change an account, and then ends the grants that no application holds any more.
+// release calls fn to change an account, and then gives up the grants that no application uses any more.
 func (s *Store) release(ctx context.Context, application string, passport registry.ID, fn func(*person, *account)) error {
 	released := map[Ref]*grant.Grant{}
 	var now time.Time
@@ -200,7 +200,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	for ref, g := range released { // unlike the job, this call knows the passport, so it can follow a successor
+	for ref, g := range released { // unlike the job, this call has the passport, so it can follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
 			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
@@ -209,5 +209,5 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	return nil
 }
 
-// maxAccesses bounds the cache of accesses, each of which takes a few KiB.
+// maxAccesses limits the number of cached vault sessions. Each uses a few KiB.
 const maxAccesses = 4096

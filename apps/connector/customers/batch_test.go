@@ -17,7 +17,7 @@ import (
 type meteredRows struct {
 	storage.Rows
 	longest int
-	before  func() error // each update; may be nil
+	before  func() error // if not nil, called before each update
 }
 
 func (m *meteredRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
@@ -58,7 +58,7 @@ func (t *meteredTx) Delete(key string) error {
 
 const subscribers = 120
 
-// newSubscribers returns a store, its clock, and a page of news in which all its customers' files have changed.
+// newSubscribers returns a store, its clock, and a grant feed page that reports changed files for all of the store's customers.
 func newSubscribers(t *testing.T, rows storage.Rows) (*customers.Store, *time.Time, customers.News) {
 	now := new(time.Now())
 	s := rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{

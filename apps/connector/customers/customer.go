@@ -12,23 +12,23 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Application is a program of the company that uses the connector. It sees only its own customers and events.
+// Application is one of the company's programs that use the connector. It sees only its own customers and events.
 type Application struct {
-	ID           string // a label: see registry.ValidLabel
+	ID           string // must satisfy registry.ValidLabel
 	Secret       string // for the token endpoint and the API
 	SecondSecret string // also accepted, during a rotation; may be empty
 	RedirectURIs []string
 	Scopes       []string // the scopes that it may request
 	Require      Binding  // the weakest binding that its logins may use
 
-	WebhookURL    string // empty for none
+	WebhookURL    string // empty if the application has no webhook
 	WebhookSecret string // "whsec_" and base64; during a rotation, two secrets separated by white space
 }
 
 // Binding is the mechanism that ties an authorization code to its login (RFC 9700, 2.1.1).
 type Binding string
 
-// The bindings, strongest first. An application that requires one also accepts the stronger ones. The zero value means
+// The bindings, strongest first. An application that requires one binding may also use a stronger one. The zero value means
 // BindPKCE.
 const (
 	BindPKCE  Binding = "pkce"
@@ -44,7 +44,7 @@ func (a Application) HasSecret(text string) bool {
 	return subtle.ConstantTimeCompare(first[:], sent[:])|subtle.ConstantTimeCompare(second[:], sent[:]) == 1 && text != ""
 }
 
-// Customer is a passport as one application knows it.
+// Customer is one application's record of a passport holder.
 type Customer struct {
 	Passport    registry.ID  `json:"passport"`
 	Created     time.Time    `json:"created"`
@@ -52,7 +52,7 @@ type Customer struct {
 	Permissions []Permission `json:"permissions,omitempty"` // oldest first
 }
 
-// SignIn is a login with one key.
+// SignIn records when a customer signed in, and with which key.
 type SignIn struct {
 	Key  jws.Multikey `json:"key"`
 	Time time.Time    `json:"time"`
@@ -78,11 +78,11 @@ func (c *Customer) find(match func(*Permission) bool) *Permission {
 	return nil
 }
 
-// State says whether a permission can be used.
+// State is a permission's lifecycle state.
 type State string
 
-// The states. A suspended permission can become active again, and an expired one only if a successor from before its
-// expiry turns up.
+// The states of a permission. A suspended permission can become active again. An expired permission can too, but only if the
+// connector finds a successor grant that was issued before the expiry.
 const (
 	Active    State = "active"
 	Suspended State = "suspended"
@@ -93,38 +93,38 @@ const (
 // Ended reports whether the state is Revoked or Expired.
 func (s State) Ended() bool { return s == Revoked || s == Expired }
 
-// GivenUp is the Reason of a permission that its application has ended.
+// ReasonGivenUp is the Reason of a permission that was ended by its application.
 const GivenUp grant.Reason = "given-up"
 
 // Permission tracks a grant across its successors.
 type Permission struct {
 	ID     string       `json:"id"` // stays the same across successors
 	State  State        `json:"state"`
-	Reason grant.Reason `json:"reason,omitzero"` // why it is suspended, or revoked without its holder
+	Reason grant.Reason `json:"reason,omitzero"` // why it was suspended, or revoked other than by the holder
 
 	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used it
-	Offer  string   `json:"offer,omitzero"`   // the id of the offer that it accepts
+	Offer  string   `json:"offer,omitzero"`   // the ID of the offer that the grant accepts, if any
 
 	Subscribed bool `json:"subscribed,omitzero"` // the application has subscribed to changes
 
 	Grant   grant.Name       `json:"grant"`
 	Content grant.Content    `json:"content"`         // the grant's content, without Links
-	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of link in the grant; Access.Grant has their claims
+	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of identity link in the grant; Access.Grant has their claims
 
-	// Text is the signed grant, with which a vault that has lost the grant can report its revocation. It is empty if the grant
-	// shows links, whose claims the store must not hold, and in rows from before 0.20.0.
+	// Text is the signed grant. A vault that has lost the grant needs it to report a revocation. Text is empty if the grant
+	// contains identity links, whose claims the store must not hold, and in rows from before 0.20.0.
 	Text string `json:"text,omitzero"`
 
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
-	Closed  time.Time `json:"closed,omitzero"` // when the registry proved that the passport had ended
+	Closed  time.Time `json:"closed,omitzero"` // when the registry proved the passport erased or finally deactivated
 
 	// Inactive is when the registry proved that the passport was absent, or deactivated in a way that can still be undone.
 	Inactive time.Time `json:"inactive,omitzero"`
 
-	Warned  bool      `json:"warned,omitzero"`  // the event "expiring" was raised for this grant
-	Overdue bool      `json:"overdue,omitzero"` // the expiry has passed by the connector's clock, and jobs wait for its confirmation
-	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks whether it is still suspended or overdue
+	Warned  bool      `json:"warned,omitzero"`  // EventExpiring was raised for the current grant
+	Overdue bool      `json:"overdue,omitzero"` // expired by the connector's clock, but not yet confirmed
+	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks a suspended or overdue permission
 }
 
 // Expires returns the expiry time of the current grant.
@@ -143,7 +143,7 @@ func (p *Permission) DeleteBy() time.Time {
 	return end.AddDate(0, 0, int(p.Content.Retention))
 }
 
-// hold makes g the permission's current grant.
+// setGrant makes g the permission's current grant, and resets the permission to Active.
 func (p *Permission) hold(g *grant.Grant) {
 	p.Grant = g.Name
 	p.Content = g.Content
@@ -166,7 +166,7 @@ func (p *Permission) hold(g *grant.Grant) {
 // inactiveSince returns when the registry proved that the passport was not active, or zero.
 func (p *Permission) inactiveSince() time.Time { return cmp.Or(p.Inactive, p.Closed) }
 
-// keepText stores the text of g, the current grant.
+// keepText stores the signed text of the current grant g, unless it contains identity links.
 func (p *Permission) keepText(g *grant.Grant) {
 	p.Text = ""
 	if len(p.Links) == 0 {
@@ -174,10 +174,10 @@ func (p *Permission) keepText(g *grant.Grant) {
 	}
 }
 
-// lacksText reports whether an earlier release has stored the permission without the text that it could have.
+// lacksText reports whether Text is empty only because an older release stored the permission.
 func (p *Permission) lacksText() bool { return p.Text == "" && len(p.Links) == 0 }
 
-// stored returns the current grant. Without Text it is partial, and package company fetches the rest from the vault.
+// stored returns the current grant. If Text is empty, the grant is partial, and package company fetches the rest from the vault.
 func (p *Permission) stored() *grant.Grant {
 	if g, err := grant.Parse(p.Text); err == nil {
 		return g
@@ -187,7 +187,7 @@ func (p *Permission) stored() *grant.Grant {
 
 func (p *Permission) ref() Ref { return Ref{p.Content.Aud, p.Grant} }
 
-// Ref names a grant at its vault.
+// GrantRef identifies a grant by its provider and grant ID.
 type Ref struct {
 	Provider registry.ID
 	Grant    grant.Name
@@ -198,14 +198,13 @@ type Ref struct {
 // current one. All grants in a succession share one nonce.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
-	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // the expiry is final
+	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry cannot revive it
 		return false
 	}
 	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)
 }
 
-// resembles reports whether g gives the same permission as the current grant. It ignores the first month, which may
-// be later in a successor.
+// resembles reports whether g allows the same access as the current grant. It ignores Since, which may be later in a successor.
 func (p *Permission) resembles(g *grant.Grant) bool {
 	present := p.Content.Permission
 	present.Since = g.Since

@@ -1,9 +1,10 @@
-// Package customers is the connector's store. It holds each application's customers, their permissions, and the
-// events about them. It holds no data from customers' vaults, and stores grants without their identity links.
+// Package customers is the connector's store. It holds each application's customers, their permissions, and the events about
+// them. A [Permission] is a grant tracked across its successors. The store holds no data from customers' vaults, and keeps grants
+// without their identity links.
 //
-// Each change is committed in one transaction together with its events, the cursor that led to it, and any
-// follow-up [Job]. Several connectors may share the rows.
+// Each change is committed in one transaction together with its events, the cursor that led to it, and any follow-up [Job].
+// Several connectors may share the rows.
 //
-// A login calls [Store.Admit], and the API reads through [Store.Access]. Package news drives [Sources] and [Jobs], and
-// package webhooks empties the [Outbox]. Start reading at customer.go; rows.go has the stored format.
+// A login calls [Store.Admit], and the API reads through [Store.Access]. Package updates drives [Sources] and [Jobs], and package
+// webhooks drains the [Outbox]. Start reading at customer.go; rows.go has the stored format.
 package customers

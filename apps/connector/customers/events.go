@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// EventType says what has happened.
+// EventType is the type of an Event.
 type EventType string
 
-// The types of events (docs/apps/connector.md).
+// The event types (docs/apps/connector.md).
 const (
 	EventGranted   EventType = "permission.granted"
 	EventChanged   EventType = "permission.changed"
@@ -29,7 +29,7 @@ const (
 	EventSignedOut EventType = "customer.signed-out"
 )
 
-// Event is the body of a webhook, and an entry of the API's list.
+// Event reports a change to a customer or a permission. It is a webhook's body, and an entry in the API's event list.
 type Event struct {
 	ID        string    `json:"id"` // IDs increase in byte order, and serve as cursors
 	Type      EventType `json:"type"`
@@ -37,7 +37,7 @@ type Event struct {
 	Data      EventData `json:"data"`
 }
 
-// EventData names the customer and, for all but EventSignedOut, the permission.
+// EventData identifies the customer that an event is about. Except for EventSignedOut, it also describes the permission.
 type EventData struct {
 	Customer   registry.ID  `json:"customer"`
 	Permission string       `json:"permission,omitzero"`
@@ -58,7 +58,7 @@ const idPrefix = "evt_"
 
 var idPattern = regexp.MustCompile(`^evt_[0-9a-f]{14}$`)
 
-// raise adds an event about the customer. p may be nil.
+// raise records an event about the customer, and queues it for the webhook. p is the affected permission, or nil.
 func (c *account) raise(kind EventType, p *Permission) {
 	t := c.t
 	var last int64
@@ -120,10 +120,9 @@ type Outbox struct {
 	application string
 }
 
-// Outbox returns an application's outbox.
 func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, application} }
 
-// Pending is an event in an Outbox.
+// PendingEvent is an undelivered event in an Outbox.
 type Pending struct {
 	ID       string
 	Customer registry.ID
@@ -136,7 +135,7 @@ func (p Pending) Time() time.Time {
 	return time.UnixMicro(micros)
 }
 
-// After returns a page of the pending events after id, oldest first. An empty page marks the end.
+// PendingAfter returns a page of the pending events after id, oldest first. An empty page means that there are no more.
 func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
@@ -155,7 +154,7 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 		for _, r := range pending {
 			kind, scanned := types[prefix+r.Key]
 			if !scanned {
-				value, _ := t.Reader.Get(prefix + r.Key) // ignore the error: the delivery reports it
+				value, _ := t.Reader.Get(prefix + r.Key) // a read error is reported later, at delivery
 				kind = typeOf(value)
 			}
 			some = append(some, Pending{r.Key, r.Value, kind})
@@ -181,7 +180,7 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	return e, err
 }
 
-// Taken marks an event as delivered.
+// MarkDelivered removes an event from the outbox.
 func (o Outbox) Taken(ctx context.Context, id string) error {
 	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + id) })
 }

@@ -9,18 +9,19 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// This file decides whether a permission has expired. Applications delete data on that event, so neither the connector's
-// clock nor a vault's decides it alone. The rule is that of company.Status.
+// This file decides whether a permission has expired. Applications delete data when a permission expires, so neither the
+// connector's clock nor a vault's clock may decide that alone. company.Status implements the rule.
 
 const (
-	// proofLag is how long after an expiry the registry's proofs may still be older than it.
+	// proofLag is how long after a grant's expiry the registry may still serve proofs dated before the expiry.
 	proofLag = proof.MaxAge + time.Minute
 
-	// expiryTimeout limits the wait for a silent vault, and leaves a job the time to store the result.
+	// expiryTimeout limits the wait for an unresponsive vault, so that the job still has time to store the result.
 	expiryTimeout = 20 * time.Second
 )
 
-// checkExpiry checks a permission that has expired by some clock. It returns only the store's errors.
+// checkExpiry confirms the status of a permission that has expired by the connector's or the vault's clock. It returns only the
+// store's errors.
 func (s *Store) checkExpiry(ctx context.Context, held *Permission) error {
 	asking, cancel := context.WithTimeout(ctx, expiryTimeout)
 	defer cancel()
@@ -34,7 +35,7 @@ func (s *Store) checkExpiry(ctx context.Context, held *Permission) error {
 	})
 }
 
-// applyStatus records the result of a check of expiry. status is zero if the check has failed.
+// applyStatus updates p from the result of an expiry check. status is zero if the check failed.
 func (c *account) applyStatus(p *Permission, status company.Status) {
 	switch {
 	case status.State == company.Ended && status.Reason == grant.Revoked:

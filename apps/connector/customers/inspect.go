@@ -8,16 +8,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file reads a restored store, on which no connector runs. It writes nothing.
+// This file inspects a restored store while no connector is running on it. It writes nothing.
 
-// Contacts lists the servers that a connector will call once it starts on a store.
+// OutboundContacts lists the servers that a connector would call if it were started on a store.
 type Contacts struct {
 	Webhooks map[string]int // the number of pending events, for each application that had a webhook
-	Vaults   []registry.ID  // the providers whose change feeds it reads
-	GiveUps  int            // how many grants it will end at those vaults, because applications gave them up
+	Vaults   []registry.ID  // the providers whose grant feeds it would read
+	GiveUps  int            // number of grants, given up by applications, that it would end at those vaults
 }
 
-// ReadContacts returns the contacts of a store.
+// ReadOutboundContacts returns the servers that a connector would call if it were started on rows.
 func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
 	c := Contacts{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
@@ -39,7 +39,7 @@ func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
 	return c, err
 }
 
-// Counts says what a store holds. A customer counts once for each application.
+// Totals holds the number of rows of each kind in a store. A customer is counted once per application.
 type Counts struct {
 	Customers   int
 	Permissions int
@@ -67,7 +67,7 @@ func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
 	return c, err
 }
 
-// inspect runs fn on a snapshot, if this release knows the store's format.
+// inspect runs fn on a snapshot of rows. It fails if the store's format is newer than this release supports.
 func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	return rows.Snapshot(ctx, func(r storage.Reader) error {
 		t := &tx{Reader: r, Codec: jsonCodec{}}
@@ -80,7 +80,7 @@ func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	})
 }
 
-// walk decodes all rows with the prefix, and returns their number. visit may be nil.
+// walk decodes every row with the prefix, calls visit on it unless visit is nil, and returns the number of rows.
 func walk[T any](ctx context.Context, t *tx, prefix string, visit func(storage.KeyValue[T])) (n int) {
 	for after := ""; ; {
 		t.Fail(ctx.Err())

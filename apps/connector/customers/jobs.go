@@ -15,10 +15,10 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// JobKind says what a job does.
+// JobKind is the type of a Job.
 type JobKind string
 
-// The kinds of jobs. All are safe to repeat.
+// The job kinds. Every job is idempotent.
 const (
 	Timer         JobKind = "timer"          // applies a customer's expiry warnings, expiries and retention
 	CheckPassport JobKind = "check-passport" // compares a customer's sign-in keys with the passport's record
@@ -26,7 +26,7 @@ const (
 	CheckGrant    JobKind = "check-grant"    // queries the vault about a permission's grant
 	CheckVault    JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
 	ResetVault    JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
-	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or accept an offer
+	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
 	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission uses any more
 	EndGrant      JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault still accepts it
 )
@@ -34,14 +34,14 @@ const (
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can outlive Forget.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // the provider or country that the job queries; see also Routine
+	Lane     string      `json:"lane"`              // its queue: the provider or country that it queries; see IsRoutine
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
-	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject, or a scan's position
+	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject hash, or a scan's position
 	Provider registry.ID `json:"provider,omitzero"` // the grant's provider
 	Tries    int         `json:"tries,omitzero"`    // failed attempts so far
 	Scanned  int         `json:"scanned,omitzero"`  // rows scanned so far
-	Size     uint64      `json:"size,omitzero"`     // the size at which the log of the lane's country includes the triggering event
+	Size     uint64      `json:"size,omitzero"`     // the size of the country's log once it includes the triggering event
 
 	// Version increases when an identical job is scheduled. If that happens while the job runs, the job runs again.
 	Version int64 `json:"version"`
@@ -50,21 +50,21 @@ type Job struct {
 // localLane is the lane for jobs that contact no server.
 const localLane = "local"
 
-// Work on all customers runs in separate lanes, so that it never delays incoming changes. Such a lane's name is one of
-// these prefixes followed by the provider or country. Scans and rechecks are separate too, or each page of a scan would
+// Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. Such a lane's name is one of these
+// prefixes followed by the provider or country. Scans and rechecks have separate lanes too; otherwise each page of a scan would
 // wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
 )
 
-// in returns a copy of the job in the routine lane with this prefix.
+// in returns a copy of j whose lane has the given prefix, scanLanes or recheckLanes.
 func (j Job) in(lanes string) Job {
 	j.Lane = lanes + j.Lane
 	return j
 }
 
-// Routine reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
+// IsRoutine reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
 func (j Job) Routine() bool {
 	return strings.HasPrefix(j.Lane, scanLanes) || strings.HasPrefix(j.Lane, recheckLanes)
 }
@@ -85,13 +85,13 @@ func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 	return j
 }
 
-// Ref returns the job's grant, for the kinds that have one.
+// GrantRef returns the grant that the job works on. It is meaningful only for jobs about a grant.
 func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
 
 // firstDue returns when the job was due before any retry. For EndGrant, that is the time of the revocation.
 func (j Job) firstDue() time.Time { return cmp.Or(j.FirstDue, j.Due) }
 
-// Key identifies a job.
+// Key returns the job's row key, which identifies it.
 func (j Job) Key() string {
 	return jobs + j.Lane + "/" + timeKey(j.Due) + "/" + string(j.Kind) + "/" + j.Subject
 }
@@ -120,10 +120,9 @@ func (t *tx) finish(j Job) bool {
 // Jobs is the job queue. It also implements the job steps that need the store.
 type Jobs struct{ store *Store }
 
-// Jobs returns the queue.
 func (s *Store) Jobs() Jobs { return Jobs{s} }
 
-// Lanes returns the lanes in which a job is due.
+// DueLanes returns the lanes that have at least one due job.
 func (q Jobs) Lanes(ctx context.Context) (lanes []string, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		lanes = slices.DeleteFunc(t.folders(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
@@ -137,12 +136,13 @@ func (q Jobs) Due(ctx context.Context, lane string, limit int) (due []Job, _ err
 	return due, err
 }
 
-// longestWait is more than any pause between two checks of a grant.
+// longestWait exceeds the longest interval between two checks of a grant.
 const longestWait = 48 * time.Hour
 
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
-		// No job but a timer or a passport's check waits that long, unless a clock that was ahead has dated it.
+		// Only ApplyDeadlines and CheckPassport jobs are scheduled that far ahead. Any other such job was dated by a clock that
+		// was ahead, so run it now.
 		misdated := r.Value.Kind != Timer && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
 		if !r.Value.Due.After(t.now) || misdated {
 			due = append(due, r.Value)
@@ -151,13 +151,13 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	return due
 }
 
-// Waits reports whether a job is still in the queue.
+// IsQueued reports whether a job is still in the queue.
 func (q Jobs) Waits(ctx context.Context, j Job) (waits bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { waits = t.has(j.Key()) })
 	return waits, err
 }
 
-// Done removes a job.
+// Done removes a finished job from the queue, unless it was rescheduled meanwhile.
 func (q Jobs) Done(ctx context.Context, j Job) error {
 	return q.store.db.update(ctx, func(t *tx) { t.finish(j) })
 }
@@ -202,14 +202,14 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 			for _, c := range p.accounts {
 				fn(c)
 			}
-			if next := p.timer(); j.Kind == Timer && !next.IsZero() { // the setting Keep may have changed since
+			if next := p.timer(); j.Kind == Timer && !next.IsZero() { // Options.Retention may have changed since
 				t.schedule(passportJob(Timer, passport, next))
 			}
 		})
 	})
 }
 
-// holding returns a live permission that uses this grant, or nil. It prefers a suspended one.
+// permissionUsing returns a live permission that uses this grant, or nil. It prefers a suspended permission.
 func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
@@ -231,7 +231,7 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 		return err
 	}
 
-	if voided, err := q.store.endIfVoided(ctx, held); voided { // also if the vault is down
+	if voided, err := q.store.endIfVoided(ctx, held); voided { // checked first, so it works while the vault is down
 		return err
 	}
 	if held.Overdue {
@@ -255,7 +255,7 @@ const (
 	// not look dead.
 	endGrantTimeout = 20 * time.Second
 
-	// endGrantRetries is about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
+	// endGrantRetries allows about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
 	endGrantRetries = 36
 )
 
@@ -291,7 +291,7 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 }
 
 func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
-	if held, err := q.Holds(ctx, ref); held || err != nil { // the holder has approved it again
+	if held, err := q.Holds(ctx, ref); held || err != nil { // the holder has since approved the grant again
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
@@ -304,7 +304,7 @@ func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
 	return err
 }
 
-// Holds reports whether a permission that has not ended uses this grant.
+// GrantInUse reports whether an active or suspended permission uses this grant.
 func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
 	return held, err
@@ -354,7 +354,7 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	return nil
 }
 
-// fanOut schedules the checks for some rows of a scan.
+// fanOut schedules a check for each of the given rows of scan job j.
 func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	for _, r := range some {
 		switch ref := (Ref{j.Provider, grant.Name(r.Key)}); j.Kind {
@@ -379,16 +379,16 @@ func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ erro
 	return passport, err
 }
 
-// Holder is what a proof says about a customer's passport.
+// PassportStatus is the verified state of a customer's passport.
 type Holder struct {
 	grant.Party
-	Ended   bool      // it is erased, or its deactivation is final
-	FinalAt time.Time // when its deactivation becomes final, if it can still be undone
+	Ended   bool      // the passport is erased, or its deactivation is final
+	FinalAt time.Time // when a deactivation that can still be undone becomes final
 }
 
-// SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport
-// has ended. holder must come from a proof fetched after the time asked. A later sign-in may use a key that is newer than
-// that proof, so it is kept and checked by another job.
+// SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
+// holder must come from a proof that was requested at or after asked. A sign-in since then may use a key that is newer than the
+// proof, so it is kept and checked by another job.
 func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
@@ -399,7 +399,7 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time
 		}
 
 		c.applyPassport(holder, asked)
-		if !holder.FinalAt.IsZero() { // the end of that period raises no event at the registry
+		if !holder.FinalAt.IsZero() { // the registry emits no event when the recovery window ends
 			due := holder.FinalAt
 			if !due.After(c.t.now) {
 				due = c.t.now.Truncate(time.Minute).Add(time.Minute)
@@ -412,8 +412,8 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time
 	})
 }
 
-// Succeed stores a verified successor grant in each matching permission that was not revoked. It reports whether the
-// grant belongs to any permission.
+// StoreSuccessor stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
+// belongs to any permission.
 func (q Jobs) Succeed(ctx context.Context, g *grant.Grant) (known bool, _ error) {
 	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.succeed(g) || known })
 	return known, err

@@ -11,10 +11,10 @@ import (
 
 const (
 	leaseTime = 15 * time.Second       // how long until another connector takes over from a dead one
-	glance    = 250 * time.Millisecond // how often shared rows are polled for other connectors' writes
+	glance    = 250 * time.Millisecond // how often a shared store is polled for other connectors' writes
 )
 
-// signal wakes all of its waiters.
+// signal is a broadcast: raise wakes every goroutine that is waiting.
 type signal struct {
 	mu   sync.Mutex
 	next chan struct{}
@@ -38,8 +38,8 @@ func (s *signal) raise() {
 	}
 }
 
-// Watch calls fn immediately, then whenever an event, job or source may have been added, and at least once a second, until
-// ctx ends.
+// Watch calls fn until ctx ends: immediately, then whenever an event, job or source may have been added, and at least once a
+// second.
 func (s *Store) Watch(ctx context.Context, fn func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -63,9 +63,9 @@ type lease struct {
 	Until  time.Time `json:"until"`
 }
 
-// Lead runs work in only one of the connectors that share the rows, until ctx ends. work must return once its context
-// is done. It is called again if this connector regains the lease. The connectors' clocks must agree within a few
-// seconds.
+// RunAsLeader runs work, until ctx ends, in only one of the connectors that share the store: the one that holds the lease called
+// name. work must return once its context is done. It is called again if this connector regains the lease. The connectors' clocks
+// must agree within a few seconds.
 func (s *Store) Lead(ctx context.Context, name string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)

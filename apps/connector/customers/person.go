@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// warning is how long before a grant's expiry EventExpiring is raised. It is capped at half of the grant's lifetime.
+// expiryWarning is how long before a grant's expiry EventExpiring is raised. It is capped at half of the grant's lifetime.
 const warning = 7 * 24 * time.Hour
 
 // maxPermissions bounds the size of a customer's row, because a holder can issue any number of grants.
 const maxPermissions = 50
 
-// person holds one passport's rows in all applications during a transaction. Applications can share a grant,
-// because a wallet reuses an existing grant for the same permission.
+// person holds one passport's rows in all applications during a transaction. Applications can share a grant, because a wallet
+// reuses an existing grant that allows the same access.
 type person struct {
 	t        *tx
 	passport registry.ID
@@ -44,8 +44,8 @@ func (t *tx) load(passport registry.ID) *person {
 	return p
 }
 
-// edit is the only function that writes customer rows. It lets fn change a person, and then updates the indexes
-// and the customer's timer.
+// edit is the only function that writes customer rows. It calls fn to change a person, and then updates the indexes and the
+// customer's ApplyDeadlines job.
 func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	p := t.load(passport)
 	held := p.held()
@@ -67,7 +67,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// The grant may have ended since the caller verified it. That receipt would have been ignored, so check again.
+			// The grant may have ended since the caller verified it. Its revocation receipt would have been ignored, so check
+			// again.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -143,7 +144,7 @@ func (p *person) join(application string) *account {
 	return p.in(application)
 }
 
-// timer returns the next time at which account.age has work to do, or zero.
+// timer returns the next time at which account.applyDeadlines has work to do, or zero.
 func (p *person) timer() (next time.Time) {
 	for _, c := range p.accounts {
 		for i := range c.Permissions {
@@ -155,7 +156,7 @@ func (p *person) timer() (next time.Time) {
 	return next
 }
 
-// due returns when age has work to do for a permission, or zero.
+// due returns the next time at which applyDeadlines has work to do for p, or zero.
 func (c *account) due(p *Permission) time.Time {
 	switch {
 	case p.State.Ended():
@@ -168,8 +169,8 @@ func (c *account) due(p *Permission) time.Time {
 	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
-// age applies time-based changes to the customer's permissions. It warns about upcoming expiries, has overdue
-// permissions checked (expiry.go), and drops those that ended long ago.
+// applyDeadlines applies time-based changes to the customer's permissions. It warns about upcoming expiries, schedules a check of
+// overdue permissions (expiry.go), and drops those that ended long ago.
 func (c *account) age() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
@@ -187,8 +188,8 @@ func (c *account) age() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// Check a new key again shortly. The event that removes it may already have been processed, because
-	// proofs show a change only once it is sealed.
+	// Check a new key again shortly. An event that removes the key may already have been processed, because proofs show a change
+	// only once it is published.
 	if !c.SignedIn(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -198,14 +199,14 @@ func (c *account) signIn(key jws.Multikey) {
 func (c *account) admit(a Admission) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
-	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login counts as new consent
+	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login is new consent
 		c.makeRoom()
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		id = "prm_" + hex.EncodeToString(sum[:12])
 		c.Permissions = append(c.Permissions, Permission{ID: id, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
-	case p.Reason == GivenUp && a.Key != "": // the grant stayed alive for another application, and the holder consents again
+	case p.Reason == GivenUp && a.Key != "": // another application kept the grant alive, and the holder consents again
 		p.hold(a.Grant)
 		p.Scopes = nil
 		p.Offer = a.Offer
@@ -236,7 +237,8 @@ func (c *account) makeRoom() {
 	}
 }
 
-// succeed stores the verified grant g in the permission that it succeeds. It reports whether g belongs to any.
+// storeSuccessor stores the verified grant g in the permission whose grant it replaces. It reports whether g belongs to any
+// permission.
 func (c *account) succeed(g *grant.Grant) bool {
 	p := c.permissionOf(g)
 	if p != nil {
@@ -245,7 +247,8 @@ func (c *account) succeed(g *grant.Grant) bool {
 	return p != nil
 }
 
-// saw records that a vault has issued a token for the verified grant g.
+// applyWorkingGrant updates p after a vault has issued a token for the verified grant g. It adopts g if g is a successor, or
+// resumes p if it was suspended.
 func (c *account) saw(p *Permission, g *grant.Grant) {
 	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
 		p.keepText(g)
@@ -285,14 +288,14 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 		wait = time.Hour
 		c.raise(EventSuspended, p)
 	}
-	if why == grant.Paused { // the vault sends no notice when the holder confirms, so check hourly
+	if why == grant.Paused { // the vault sends no notice when the holder unpauses, so check hourly
 		wait = time.Hour
 	}
 
 	c.recheckWithin(p, wait)
 }
 
-// recheckWithin schedules a check of a permission's grant, unless one is due by then anyway.
+// recheckWithin schedules a check of p's grant after wait, unless an earlier check is already scheduled.
 func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	latest := c.t.now.Add(wait)
 	if !p.Recheck.After(c.t.now) || p.Recheck.After(latest) {
@@ -301,8 +304,8 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	}
 }
 
-// applyPassport applies the passport's status from a proof fetched after the time asked. If the passport is not active,
-// each live permission is suspended. It gets a deletion deadline only once the passport has ended permanently. If the
+// applyPassport applies the passport's status from a proof that was requested at or after asked. If the passport is not active,
+// each live permission is suspended. A permission gets a deletion deadline only once the passport has ended permanently. If the
 // passport is active again, the grant is checked at the vault.
 func (c *account) applyPassport(holder Holder, asked time.Time) {
 	active := holder.Record != nil

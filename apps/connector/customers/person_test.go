@@ -26,7 +26,7 @@ func newFixture(t *testing.T) *fixture {
 	}
 }
 
-// withName returns an unsigned grant with the next free name.
+// withName returns an unsigned grant with content c and the next unused grant ID.
 func (h *fixture) withName(c grant.Content) *grant.Grant {
 	h.grants++
 	return &grant.Grant{Name: grant.Name(fmt.Sprint(h.grants)), Content: c}
@@ -44,7 +44,7 @@ func (h *fixture) newGrant() *grant.Grant {
 	})
 }
 
-// move returns a successor at another vault.
+// move returns a successor of g at another vault.
 func (h *fixture) move(g *grant.Grant) *grant.Grant {
 	c := g.Successor(time.Now())
 	c.Aud = did(9)
@@ -63,7 +63,7 @@ func (h *fixture) login(application, scope string, g *grant.Grant) (string, erro
 	})
 }
 
-// applyNews applies a page from the vault of g.
+// applyFeedPage applies n as the next page in the grant feed of g's vault.
 func (h *fixture) applyNews(g *grant.Grant, n customers.News) {
 	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
@@ -80,7 +80,7 @@ func (h *fixture) change(g *grant.Grant) {
 	h.applyNews(g, customers.News{Changed: []grant.Name{g.Name}})
 }
 
-// expectEvents compares the types of an application's events with want, a list with spaces between.
+// expectEvents compares the types of an application's events with want, a space-separated list.
 func (h *fixture) expectEvents(application, want string) {
 	h.Helper()
 	var got []string
@@ -133,8 +133,8 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 	h.expectEvents("club", "granted")
 }
 
-// The shop gives up a permission with an offer and the subscribing scope "news". A later login for "purchases" alone must
-// bring back neither, so the change raises no event.
+// The shop gives up a permission that has an offer and the subscribing scope "news". A later login for "purchases" alone must
+// restore neither the offer nor that scope, so a data change raises no event.
 func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
@@ -164,7 +164,7 @@ func TestPermissionsPerPassportAreLimited(t *testing.T) {
 		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
 	}
 
-	// An existing permission still works, and a revoked one makes room.
+	// At the limit, a login with an existing grant still works. Revoking a grant frees a slot.
 	rogue.Must(h.login("shop", "purchases", last))
 	h.revoke(last)
 	id := rogue.Must(h.login("shop", "purchases", h.newGrant()))

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered ones, and the
-// next run goes on from there, even in a newly opened store.
+// Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered events, and the
+// next run resumes there, even after the store is reopened.
 func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -38,16 +38,16 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
 		time.Sleep(DefaultKeep)
 
-		// Before each run, the event with the index taken is delivered. removed is the total that must be gone after the
-		// run.
-		steps := []struct{ taken, removed int }{
-			{taken: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
-			{taken: 0, removed: 1},               // it resumes, so it finds the last event and not the first
-			{taken: 1, removed: 3},               // it starts from the beginning again
+		// Before each run, the event at index delivered is marked as delivered. removed is the expected total of pruned events
+		// after the run.
+		steps := []struct{ delivered, removed int }{
+			{delivered: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
+			{delivered: 0, removed: 1},               // it resumes, so it finds the last event and not the first
+			{delivered: 1, removed: 3},               // it starts from the beginning again
 		}
 
 		for run, step := range steps {
-			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.taken].ID))
+			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.delivered].ID))
 			rogue.Must(0, start().Prune(ctx))
 			if got := len(raised) - rogue.Must(Verify(ctx, rows)).Events; got != step.removed {
 				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)

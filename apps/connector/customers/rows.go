@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// format is the version of the rows (docs/reference/formats.md).
+// format is the version of the store's format (docs/reference/formats.md).
 const format = 1
 
-// The row keys, each with the rest of its key and its value. Values are JSON. A subject is the SHA-256 of a passport, and
-// a time is in microseconds; both are hexadecimal.
+// The row keys and key prefixes. Each comment has the form "rest of the key: value". Values are JSON. A subject is the SHA-256 of
+// a passport ID, and a time is in microseconds; both are hexadecimal.
 const (
 	keyFormat   = "connector"  // formatRow
-	keyLastID   = "last-event" // the time in the newest event's id
+	keyLastID   = "last-event" // the timestamp in the newest event's ID
 	customers   = "customer/"  // application/passport: Customer
 	subjects    = "subject/"   // subject: the passport, while it is a customer of any application
 	grants      = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
@@ -31,8 +31,8 @@ const (
 	outbox      = "outbox/"    // application/id: the passport, until the webhook is delivered
 	pruned      = "pruned/"    // application: the ID of the newest event that Prune has removed
 	pruning     = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
-	vaults      = "vault/"     // provider: Vault
-	feeds       = "feed/"      // country: the cursor in its registry's events
+	vaults      = "vault/"     // provider: VaultState
+	feeds       = "feed/"      // country: the cursor in its registry's event stream
 	jobs        = "job/"       // lane/time/kind/subject: Job
 	leases      = "lease/"     // name: lease
 )
@@ -41,13 +41,12 @@ type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
 
-	// Webhooks lists every application that a connector was ever started with, and whether it has a webhook. This
-	// lets a connector with different settings, as in a rolling restart, keep all applications' customers up to
-	// date.
+	// Webhooks lists every application that any connector on this store was ever configured with, and whether it has a webhook.
+	// During a rolling restart, a connector with different settings can thus still update every application's customers.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 
-// webhooks returns formatRow.Webhooks.
+// webhooks returns formatRow.Webhooks, which it reads at most once per transaction.
 func (t *tx) webhooks() map[string]bool {
 	if t.own.Format == 0 {
 		t.Get(keyFormat, &t.own)
@@ -80,7 +79,7 @@ type tx struct {
 	now time.Time // in whole seconds
 
 	own  formatRow // loaded on first use
-	woke bool      // the transaction wrote something that Watch waits for
+	woke bool      // the transaction added an event, job or source, so wake Watch
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
@@ -141,7 +140,7 @@ func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
 	return storage.Scan[T](&t.Txn, prefix, after, "", limit)
 }
 
-// folders returns the distinct first segments of the keys after the prefix. It reads one row for each.
+// keySegments returns the distinct path segments that directly follow prefix in the row keys. It reads one row per segment.
 func (t *tx) folders(prefix string) (names []string) {
 	for after := ""; ; {
 		first := scan[any](t, prefix, after, 1)

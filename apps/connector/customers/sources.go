@@ -13,19 +13,18 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// settle is how long a gate may keep using a cached record after the record has changed.
+// gateCacheTime is how long a gate may keep using a cached record after the record has changed.
 const settle = resolver.DefaultRefresh + 30*time.Second
 
-// Sources are the vaults and registries whose change feeds the connector reads, each with its cursor.
+// Sources stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
 type Sources struct{ db *db }
 
-// Sources returns the store's sources.
 func (s *Store) Sources() Sources { return Sources{s.db} }
 
-// Vault is what is stored about a provider.
+// VaultState is the connector's stored state for one provider's vault.
 type Vault struct {
-	Cursor   string `json:"cursor,omitzero"`   // the position in the gate's change feed
-	Standing string `json:"standing,omitzero"` // see Sources.Stand
+	Cursor   string `json:"cursor,omitzero"`   // the position in the gate's grant feed
+	Standing string `json:"standing,omitzero"` // see Sources.SetAccreditationDigest
 
 	// While the page after Cursor is partly applied, Applying identifies the page and Applied counts its finished steps.
 	Applying string `json:"applying,omitzero"`
@@ -39,12 +38,12 @@ func (t *tx) addVault(provider registry.ID) {
 	}
 }
 
-// AddVault stores an accredited provider, so that the connector starts reading its change feed.
+// AddVault stores an accredited provider, so that the connector starts reading its grant feed.
 func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
 
-// Vaults returns all providers.
+// Vaults returns the providers whose grant feeds the connector reads.
 func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[Vault](t, vaults, "", all) {
@@ -54,7 +53,7 @@ func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) 
 	return providers, err
 }
 
-// Vault returns a provider's row, or ErrNotFound. used reports whether any live permission is at that provider.
+// Vault returns a provider's stored state, or ErrNotFound. used reports whether any live permission is at that provider.
 func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
@@ -65,44 +64,43 @@ func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used
 	return v, used, err
 }
 
-// Stand stores a digest of the provider's and the company's accreditation, as far as grants depend on it. If the
-// digest has changed, it schedules a check of all grants at the vault.
-func (s Sources) Stand(ctx context.Context, provider registry.ID, standing string) error {
-	if v, _, err := s.Vault(ctx, provider); err != nil || v.Standing == standing {
+// SetAccreditationDigest stores a digest of those parts of the provider's and the company's accreditations that grants depend on.
+// If the digest has changed, it schedules a check of all grants at the vault.
+func (s Sources) Stand(ctx context.Context, provider registry.ID, digest string) error {
+	if v, _, err := s.Vault(ctx, provider); err != nil || v.Standing == digest {
 		return err
 	}
 	return s.db.update(ctx, func(t *tx) {
 		var v Vault
 		t.Get(vaults+string(provider), &v)
-		if v.Standing != standing && v.Standing != "" {
+		if v.Standing != digest && v.Standing != "" {
 			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now.Add(settle)))
 		}
-		v.Standing = standing
+		v.Standing = digest
 		t.Put(vaults+string(provider), v)
 	})
 }
 
-// News is one page of a gate's change feed.
+// FeedPage is one page of a gate's grant feed.
 type News struct {
 	After, Next string           // the cursors before and after the page
-	Receipts    []*grant.Receipt // verified
-	Doubted     []grant.Name     // grants with void receipts, for example after a key was stolen
+	Receipts    []*grant.Receipt // already verified by the caller
+	Doubted     []grant.Name     // grants whose receipts are invalid, for example after a key was stolen
 	Changed     []grant.Name     // grants whose data has changed
 	Origins     []vault.Origin   // the gate's unverified statements about revoked successors
 	Reset       bool             // the gate has lost entries that the connector had already read
 }
 
-// ErrOvertaken says that another connector has stored the page.
+// ErrPageAlreadyApplied means that another connector has already applied the page of the grant feed.
 var ErrOvertaken = errors.New("another connector instance has already stored this page of changes")
 
-// Apply stores a page of a vault's change feed. Any work that needs a network request becomes a job.
+// ApplyFeedPage applies a page of a vault's grant feed. Any work that needs a network request becomes a job.
 //
-// It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or
-// another connector resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged
-// again.
+// It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
+// resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged again.
 func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
 	steps := n.steps(provider)
-	// The counts give the page a new ID if a receipt has become void since it was last read.
+	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
 	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
 
 	for done := 0; ; {
@@ -143,7 +141,7 @@ func (n News) steps(provider registry.ID) (steps []func(*tx)) {
 	}
 
 	for _, r := range n.Receipts {
-		if r.Event == grant.EventRead || r.Event == grant.EventAppended { // the company's own accesses
+		if r.Event == grant.EventRead || r.Event == grant.EventAppended { // skip receipts for the company's own accesses
 			continue
 		}
 		steps = append(steps, func(t *tx) {
@@ -177,7 +175,7 @@ func (t *tx) receipt(ref Ref, r *grant.Receipt) {
 	case grant.EventReplaced, grant.EventRestored:
 		if j := grantJob(CheckGrant, ref, t.now); t.has(ref.key()) {
 			if _, err := registry.ParseID(string(r.Provider)); err == nil {
-				j.Lane = string(r.Provider) // a slow new vault must not hold up the jobs of the old one
+				j.Lane = string(r.Provider) // use the new vault's lane, so that it cannot delay the old vault's jobs
 			}
 			t.schedule(j)
 		}
@@ -192,13 +190,13 @@ func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	}
 	for _, p := range t.load(o.Holder).live {
 		succeeds := p.Grant == o.Replaces || p.Content.Replaces == o.Replaces && o.Iat >= p.Content.Iat
-		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // an old entry may be read again after a later login
+		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // ignore an old entry that is reread after a newer login
 			t.schedule(grantJob(EndGrant, p.ref(), at))
 		}
 	}
 }
 
-// Feeds returns the event cursor for each country that has hosted a customer's passport.
+// EventStreamCursors returns the event stream cursor for each country that has hosted a customer's passport.
 func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
@@ -209,7 +207,8 @@ func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, e
 	return cursors, err
 }
 
-// AddFeed makes the connector follow a country's events after a cursor, unless it does so already.
+// AddEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
+// stream.
 func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(feeds + string(country)) {
@@ -219,9 +218,8 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 	})
 }
 
-// DropFeed deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds
-// the feed again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry
-// can serve them.
+// DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds the stream
+// again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry can serve them.
 func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(feeds + string(country))
@@ -229,14 +227,14 @@ func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	})
 }
 
-// Concerns reports whether a registry's event is about a customer.
+// IsAboutCustomer reports whether a registry event is about a customer's passport.
 func (s Sources) Concerns(ctx context.Context, e wire.Event) (known bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) { known = t.has(subjects + e.Subject.String()) })
 	return known, err
 }
 
-// Advance stores the cursor of a registry's event. If the event is about a customer, it schedules a check of the
-// sign-ins immediately, and of the grants once the gates have seen the change.
+// ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it schedules an immediate check of
+// the sign-ins, and a check of the grants once the gates have seen the change.
 func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Put(feeds+string(country), e.Cursor)

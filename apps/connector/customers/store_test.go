@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The tests of package news cover what needs a vault or a registry.
+// Behaviour that needs a vault or a registry is tested in package updates.
 
 func newRows(t *testing.T) storage.Rows {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
@@ -99,7 +99,8 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	}
 }
 
-// The page revokes grant 1, and reports changes under grants 1 and 2. Only the grants' vault, did(0), may say so.
+// The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
+// grants' vault, did(0).
 func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
@@ -134,7 +135,7 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
 	rogue.Must(newer.Admit(t.Context(), customers.Admission{Application: "club", Passport: g.Iss, Grant: g}))
 
-	// The revocation reaches the connector whose settings lack the club.
+	// The revocation is applied by the connector that is not configured with the application club.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
 	rogue.Must(0, older.Sources().Apply(t.Context(), did(0), customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}))
 	if got := rogue.Must(newer.Outbox("club").After(t.Context(), "")); len(got) != 2 {
@@ -142,7 +143,7 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	}
 }
 
-// The first event is taken, so the outbox and the events are out of step. The second is damaged.
+// The first event is already delivered, so the outbox and the event list start at different events. The second event is damaged.
 func TestOutboxHasTypesBesideDamagedEvent(t *testing.T) {
 	ctx := t.Context()
 	rows := newRows(t)

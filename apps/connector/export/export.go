@@ -23,12 +23,12 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Workers is how many customers are read at once from one vault.
+// WorkersPerVault is the number of customers that are read concurrently from one vault.
 const Workers = 8
 
-// Config says what to export.
+// Config specifies what to export, from which connector, and to which file.
 type Config struct {
-	API       string // such as http://127.0.0.1:7481
+	API       string // the API's base URL, such as http://127.0.0.1:7481
 	Secret    string
 	Transport http.RoundTripper
 
@@ -40,19 +40,19 @@ type Config struct {
 	Progress func(done, all int) // may be nil; never called concurrently
 }
 
-// Unread is a customer whose records are not in the file.
+// SkippedCustomer identifies a customer whose records could not be read, and why.
 type Unread struct {
 	Customer registry.ID  `json:"customer"`
 	Reason   grant.Reason `json:"reason"`
 	Detail   string       `json:"detail"`
-	Again    bool         `json:"again"` // the failure is not a final denial, so the export stays unfinished
+	Again    bool         `json:"again"` // a retry may succeed, so the export stays unfinished
 }
 
-// Result is what a run has done.
+// Result summarises one run of an export.
 type Result struct {
-	Customers int      `json:"customers"` // in the file, including those from earlier runs
+	Customers int      `json:"customers"` // customers in the file, including those from earlier runs
 	Records   int      `json:"records"`   // written by this run
-	BadLines  int      `json:"badLines"`  // skipped by this run
+	BadLines  int      `json:"badLines"`  // malformed lines that this run skipped
 	Unread    []Unread `json:"unread"`    // sorted by customer ID
 	Finished  bool     `json:"finished"`  // if false, the next run resumes the export
 }
@@ -67,7 +67,8 @@ type run struct {
 	done, all int
 }
 
-// Run starts an export, or resumes an unfinished one. An unreadable customer is not an error: see Result.Unread.
+// Run starts an export, or resumes an unfinished one. A customer who cannot be read is not an error, but is listed in
+// Result.Skipped.
 func Run(ctx context.Context, config Config) (Result, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -113,11 +114,11 @@ func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 	return provider
 }
 
-// lane is the customers of one vault.
+// lane is the work queue of one vault's customers.
 type lane struct {
 	ids     []registry.ID
 	next    atomic.Int64
-	outages atomic.Int64 // consecutive outages; at Workers, the vault counts as down for this run
+	outages atomic.Int64 // consecutive outages; at WorkersPerVault, this run gives up on the vault
 }
 
 var outages = []grant.Reason{vault.Unreachable, vault.Unavailable, vault.UpstreamFailed, vault.WrongGate}

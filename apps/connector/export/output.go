@@ -25,21 +25,21 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// ProgressSuffix is appended to an unfinished export's file name to name its progress file.
+// ProgressSuffix is appended to the file name of an unfinished export to form the name of its progress file.
 //
-// The first line describes the export. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the export end
-// with that customer's records, and have this CRC-32. A line is written only after those bytes are synced. A later run
+// The progress file's first line describes the export. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the
+// export end with that customer's records, and have this CRC-32. A line is written only after those bytes are synced. A later run
 // truncates the export to the size in the last complete line, so there are no duplicates or gaps.
 const ProgressSuffix = ".progress"
 
 // output is the export file and its progress file. It is safe for concurrent use.
 type output struct {
 	lock    *flock.Flock
-	earlier map[registry.ID]bool // the customers of earlier runs
+	earlier map[registry.ID]bool // the customers that earlier runs exported
 
 	mu             sync.Mutex
 	file, progress *os.File
-	buffer         *bufio.Writer // to file
+	buffer         *bufio.Writer // buffers writes to file
 	sum            hash.Hash32
 	size           int64
 	customers      int
@@ -187,7 +187,7 @@ func (o *output) close(finished bool) error {
 }
 
 func (o *output) release() {
-	o.file.Close() // both are synced, or nil
+	o.file.Close() // errors do not matter: both files are synced or nil
 	o.progress.Close()
 	os.Remove(o.lock.Path())
 	_ = o.lock.Unlock()
@@ -210,7 +210,7 @@ func (s *spool) Write(p []byte) (n int, err error) {
 			if s.file, err = os.CreateTemp(filepath.Dir(s.beside), filepath.Base(s.beside)+".spool*"); err != nil {
 				return 0, err
 			}
-			os.Remove(s.file.Name()) // so that a crash leaves no customer data
+			os.Remove(s.file.Name()) // unlink it now, so that a crash leaves no customer data behind
 		}
 		if _, err := s.memory.WriteTo(s.file); err != nil {
 			return 0, err

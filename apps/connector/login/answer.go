@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Anyone can start a login and burn it, which writes a row. These rate limits (per second, and burst size) cap the
-// rows without a passport's signature at about 16,000 per connector.
+// Anyone can start a login and then have it invalidated (see burn), which writes a row. These rate limits (per second, and burst
+// size) cap the rows written without a passport's signature at about 16,000 per connector.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
@@ -32,16 +32,16 @@ var (
 	errOtherPerson = oidc.ErrLoginRequired().WithDescription("the person who answered is not the one that id_token_hint names")
 )
 
-// code is the sealed content of an authorization code.
+// code is the plaintext of an authorization code.
 type code struct {
-	Login      login        `json:"l"` // without State
+	Login      login        `json:"l"` // State, Language and Expected are cleared
 	Time       int64        `json:"t"`
 	Passport   registry.ID  `json:"p"`
 	Key        jws.Multikey `json:"k"`          // the sign-in key
 	Permission string       `json:"g,omitzero"` // the permission's ID
 }
 
-// answer completes a login with the wallet's response.
+// answer handles the wallet's redirect back to the connector, and completes the login.
 func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	answer := r.URL.Query()
 	var id string
@@ -61,14 +61,14 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	if err != nil {
 		return p.turnBack(w, r, l, err)
 	}
-	sealed, err := keys.seal(asCode, c)
+	encrypted, err := keys.seal(asCode, c)
 	if err != nil {
 		return err
 	}
 
 	p.signedIn.Add(1)
 	p.jar.set(w, cookieWorked, "1", walletMemory)
-	return p.back(w, l, url.Values{"code": {sealed}})
+	return p.back(w, l, url.Values{"code": {encrypted}})
 }
 
 // burn invalidates a login whose response arrived in a browser without the login's cookie. An attacker may have
@@ -77,12 +77,12 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 func (p *Provider) burn(r *http.Request, id string) error {
 	now := p.now()
 	if id < idPrefix(now.Add(-loginLife)) {
-		return nil // it has expired
+		return nil // the login has already expired
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // the holder may close the page
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // finish even if the holder closes the page
 	defer cancel()
 	limited := p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
-	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // a flood must not keep a real response valid
+	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // signed responses bypass the limit
 		return nil
 	}
 	_, err := p.rows.end(ctx, id, burnt)
@@ -94,7 +94,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// Like the sign-in itself, this must see a key that was just added. If a change is published late, the earlier keys count.
+	// As in the sign-in itself, the lookup must see a key that was just added. If the registry is late in publishing a change,
+	// the previous keys are used.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

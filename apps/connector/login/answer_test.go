@@ -23,7 +23,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
 	s.alice.Update()
 
-	// edited returns Alice's approval of a request that was altered first.
+	// edited returns a wallet response in which Alice approves the request after edit has altered it.
 	edited := func(edit func(*grant.Request)) func(*grant.Request) string {
 		return func(r *grant.Request) string {
 			edit(r)
@@ -31,7 +31,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		}
 	}
 
-	// Each case has the scopes beside openid, a part of the expected error, and the wallet's answer.
+	// Each case has the scopes to request besides openid, a substring of the expected error, and the wallet's response.
 	tests := []struct {
 		scope, refusal string
 		answer         func(*grant.Request) string
@@ -63,7 +63,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		t.Errorf("got the log %q, want reasons and no identifier", log)
 	}
 
-	// The first case counts as denied, the other eight as refused, and the registry's outage as failed.
+	// Stats must report the first case as denied, the other eight as refused, and the registry outage as failed.
 	if got := s.provider.Stats(); got.Denied != 1 || got.Refused != 8 || got.Failed != 1 || got.SignedIn != 0 {
 		t.Errorf("got the stats %+v, want 1 denied, 8 refused, 1 failed and none signed in", got)
 	}
@@ -75,7 +75,7 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	otherBrowser, ownBrowser := s.browser(), s.browser()
 	own := ownBrowser.begin("openid")
 
-	// An answer that reaches the wrong browser invalidates its login, also across a restart.
+	// A wallet response that reaches the wrong browser invalidates its login, even across a restart.
 	answer := approvalURL(s.alice, otherBrowser.begin("openid"), nil)
 	s.expectResponse(ownBrowser.send(answer, nil), 400, elsewhere)
 	s.restart()
@@ -85,14 +85,14 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 		t.Error("an invalidated login has made a customer")
 	}
 
-	// An answer works once, even with a copy of the cookies.
+	// A wallet response works only once, even with a copy of the cookies.
 	second := ownBrowser.begin("openid") // in another tab
 	answer = approvalURL(s.alice, own, nil)
 	twin := ownBrowser.clone()
 	code := ownBrowser.code(answer)
 	s.expectResponse(ownBrowser.send(answer, nil), 400, "already been completed")
 	s.expectErrorRedirect(twin.send(answer, nil), "access_denied", "used before")
-	s.expectResponse(s.redeem(code), 200, "id_token") // a reload has not ended her login
+	s.expectResponse(s.redeem(code), 200, "id_token") // the reload did not invalidate the code
 	ownBrowser.code(approvalURL(s.alice, second, nil))
 
 	// Unknown and expired logins fail.
@@ -143,7 +143,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		t.Errorf("the browser has %d bytes of cookies, want at most 4000", len(cookies))
 	}
 
-	// Each answer that arrives in the wrong browser may store a row to invalidate its login. want is the number of rows.
+	// Each wallet response that arrives in the wrong browser may store a row to invalidate its login. want is the expected number
+	// of rows.
 	sendAnswersFrom := func(address func(int) string, want int) {
 		t.Helper()
 		stranger := s.browser()
@@ -169,10 +170,10 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 
-	// All addresses share a budget of 400. The ten logins above are charged again without a new row, which leaves 390 rows.
+	// All addresses share a budget of 400 rows. The ten logins above use it twice but add no new row, so there are 390 rows.
 	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
-	// A login is still invalidated when the limits are used up.
+	// A genuine wallet response in the wrong browser still invalidates its login when the rate limits are exhausted.
 	otherBrowser, ownBrowser := s.browser(), s.browser()
 	ownBrowser.address = "192.0.2.2:1"
 	answer := approvalURL(s.alice, otherBrowser.begin("openid"), nil)

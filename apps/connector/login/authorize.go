@@ -29,13 +29,13 @@ type login struct {
 	RedirectURI string   `json:"r"`
 	Scopes      []string `json:"o"`
 	Challenge   string   `json:"c"`          // empty without PKCE
-	State       string   `json:"s,omitzero"` // the application's
-	Nonce       string   `json:"n,omitzero"` // the application's
+	State       string   `json:"s,omitzero"` // the application's state parameter
+	Nonce       string   `json:"n,omitzero"` // the application's nonce parameter
 	Language    string   `json:"l,omitzero"`
 	FormPost    bool     `json:"f,omitzero"` // the application wants response_mode=form_post
 	Consent     bool     `json:"k,omitzero"` // the application sent prompt=consent
 
-	Expected registry.ID `json:"e,omitzero"` // the only passport that may answer, from id_token_hint
+	Expected registry.ID `json:"e,omitzero"` // from id_token_hint: the only passport that may sign in
 }
 
 func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }
@@ -70,7 +70,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		Consent:  slices.Contains(asked.Prompt, oidc.PromptConsent),
 		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	returning := p.jar.get(r, cookieWorked) != ""
-	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete it now, before the login's cookie uses up the header space
+	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete cookieWorked now, before the login's cookie fills the header
 		p.jar.set(w, cookieWorked, "", -time.Second)
 	}
 
@@ -106,18 +106,18 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	}
 
 	p.dropUnknownScopes(l, app)
-	sealed, err := keys.seal(asCookie, l)
+	encrypted, err := keys.seal(asCookie, l)
 	switch {
 	case err != nil:
 		return err
-	case len(sealed) > maxLogin:
+	case len(encrypted) > maxLogin:
 		return oidc.ErrInvalidRequest().WithDescription("state and nonce are too long: keep them within 1,500 characters together")
 	}
 
 	if _, err := p.request(r.Context(), l, l.ID); err != nil { // fail early, before the holder chooses a wallet
 		return err
 	}
-	p.jar.addLogin(w, r, l.ID, sealed)
+	p.jar.addLogin(w, r, l.ID, encrypted)
 	return nil
 }
 
@@ -208,7 +208,7 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	return nil
 }
 
-// request signs the request to the wallet. The request is too large for a cookie, so it is signed again later to
+// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is rebuilt later to
 // check the wallet's response.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
 	ask, err := p.config.Scopes.Ask(l.Scopes, time.Unix(l.Began, 0))
@@ -222,7 +222,7 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 
 	request, err := p.config.Company.Request(ctx, ask, max(l.expires().Sub(p.now()), time.Second))
 	if errors.Is(err, jws.ErrExternalSigner) {
-		return nil, err // an outage, and not the application's fault
+		return nil, err // a signer outage is not the application's fault
 	}
 	if err == nil {
 		err = p.checkEpoch(ctx, false)
@@ -235,7 +235,8 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	return request, err
 }
 
-// checkEpoch returns an error if the company was sold. A sign-in has no epoch, so verifying it would not detect a sale.
+// checkEpoch returns an error if the company was sold. A wallet's signed sign-in contains no epoch, so verifying it would not
+// detect a sale.
 func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	self := resolver.Party(p.config.Resolver.Find(ctx, string(p.config.ID), resolver.Query{RecordOnly: true, Fresh: fresh}))
 	switch {
@@ -260,8 +261,8 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
 }
 
-// choose sends the browser to the chosen wallet, or back to the application after Cancel. Another site cannot choose for the
-// customer: it does not know the login's id.
+// choose redirects the browser to the chosen wallet, or back to the application after Cancel. Another site cannot forge this
+// request, because it does not know the login's ID.
 func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
 	if !ok {

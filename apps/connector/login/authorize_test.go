@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// authorize sends a valid request, with the given pairs of name and value as overrides. A bad client or redirect URI gets an
-// error page. All other errors are redirected to the application.
+// A bad client or redirect URI gets an error page. All other errors are redirected to the application. The helper authorize sends
+// a valid request, with the given name-value pairs as overrides.
 func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
@@ -40,7 +40,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{parameter: "state", value: "the state" + strings.Repeat("x", 3000), wantError: "invalid_request", wantText: "too long"},
 		{parameter: "nonce", value: "\xff", wantError: "invalid_request", wantText: "ASCII"},
 		{parameter: "scope", value: "email", wantError: "invalid_scope", wantText: "must have openid"},
-		// The fixture's scope "kept" has another retention than email, and the shop is not accredited for "viewing".
+		// The scope "kept" differs from "email" in retention, and the shop is not accredited for "viewing".
 		{parameter: "scope", value: "openid email kept", wantError: "invalid_scope", wantText: "email and kept differ"},
 		{parameter: "scope", value: "openid viewing", wantError: "unauthorized_client", wantText: "no accredited use"},
 	}
@@ -141,7 +141,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 	}
 }
 
-// Merged scopes ask for all their actions, shapes and links, with the shortest life and the longest history.
+// Merged scopes request all their actions, shapes and links, with the shortest lifetime and the longest history.
 func TestScopesMergeIntoOnePermission(t *testing.T) {
 	with := func(s login.Scope, edit func(*login.Scope)) login.Scope {
 		edit(&s)
@@ -239,7 +239,7 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 	}
 }
 
-// Only the subject of id_token_hint can finish a login, even after the token has expired and its key is gone.
+// Only the subject of id_token_hint can finish the login, even after the key that signed the hint has been rotated out.
 func TestIDTokenHintAdmitsOnlyItsSubject(t *testing.T) {
 	s := newFixture(t)
 	hint := s.redeem(s.signIn()).json()["id_token"].(string)
@@ -247,7 +247,7 @@ func TestIDTokenHintAdmitsOnlyItsSubject(t *testing.T) {
 	answer := func(p gatetest.Passport) reply {
 		b := s.browser()
 		page := b.authorize("prompt", "login", "id_token_hint", hint,
-			"state", "the state"+strings.Repeat("x", 1400), "nonce", strings.Repeat("n", 91)) // the documented 1,500
+			"state", "the state"+strings.Repeat("x", 1400), "nonce", strings.Repeat("n", 91)) // the documented limit of 1,500
 		request := rogue.Must(grant.ParseLink(b.chooseWallet(page, walletURL).Header.Get("Location")))
 		return b.send(approvalURL(p, request, nil), nil)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// turnBack ends a login with an error at the application's redirect URI.
+// redirectWithError ends a login by sending an OAuth error to the application's redirect URI.
 func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, err error) error {
 	reason := grant.ReasonOf(err)
 	refusal, ok := errors.AsType[*oidc.Error](err)
@@ -28,7 +28,7 @@ func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, er
 		refusal = &oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}
 	default:
 		p.refused.Add(1)
-		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // the message may identify the holder
+		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // err may identify the holder
 		refusal = oidc.ErrAccessDenied().WithDescription("%s: %v", reason, err)
 	}
 	return p.back(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
@@ -66,7 +66,8 @@ func describe(text string) string {
 	}, text[:min(len(text), 400)])
 }
 
-// back sends the browser to the application, with the state and the issuer (RFC 9207).
+// redirectToApplication sends the browser to the application's redirect URI, with the given parameters, the state and the issuer
+// (RFC 9207).
 func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) error {
 	answer.Set("iss", p.config.Issuer)
 	if l.State != "" {

@@ -16,15 +16,15 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// claimPermission is the claim that holds the API's ID for the login's permission.
+// claimPermission is the name of the claim that holds the permission's ID, as used in the API.
 const claimPermission = "dcann_permission"
 
 // vaultTime is the timeout for reading all claims from the vault.
 const vaultTime = 20 * time.Second
 
-// claims returns the customer's claims for the ID token and userinfo. It omits a claim if the vault has no such
-// record, or the permission does not currently allow reading it. The error is customers.ErrNotFound if the customer
-// is signed out, and an outage otherwise.
+// claims returns the customer's claims for the ID token and userinfo. It omits a claim if the vault has no such record, or the
+// permission does not currently allow reading it. The error is customers.ErrNotFound if the customer is signed out. Any other
+// error is an outage.
 func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any, error) {
 	customer, err := p.config.Store.Customer(ctx, a.Application, a.Passport)
 	switch {
@@ -73,8 +73,8 @@ func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape str
 	return nil, nil
 }
 
-// addClaims copies only the fields that belong to the record's shape. The holder writes the record, and
-// could add "sub" or "email_verified" to it.
+// addClaims copies only the fields that belong to the record's shape, because the holder writes the record and could add "sub" or
+// "email_verified" to it.
 func addClaims(claims map[string]any, shape string, record []byte) {
 	var name struct {
 		Name   string `json:"name"`

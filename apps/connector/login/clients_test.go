@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// finish picks a wallet on the chooser page, approves as Alice, and returns the connector's response to that.
+// finish picks a wallet on the chooser page, approves as Alice, and returns the connector's response to the approval.
 func (b *browser) finish(page reply) reply {
 	b.Helper()
 	link := b.chooseWallet(page, walletURL).Header.Get("Location")
@@ -20,12 +20,12 @@ func (b *browser) finish(page reply) reply {
 	return b.send(approvalURL(b.alice, request, nil), nil)
 }
 
-// An application's setting Require names the weakest protection that its logins may have: PKCE (the default), a nonce, or
-// only a state. A refusal names the setting that would allow the request; an empty refusal means success.
+// Application.Require names the weakest protection that an application's logins may have: PKCE (the default), a nonce, or only a
+// state. In each case, refusal is the setting that the error must suggest, or empty if the login must succeed.
 func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	s := newFixture(t)
 
-	// Overrides for authorize: nonce removes PKCE, and state also removes the nonce.
+	// Parameter overrides for authorize: nonce leaves out PKCE, and state leaves out both PKCE and the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
 	tests := []struct {
@@ -57,7 +57,8 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 			return s.callbackQuery(b.finish(b.authorize(c.sends...))).Get("code")
 		}
 
-		// A code needs a verifier exactly if its login had a challenge. redeem sends one by default, and signIn uses PKCE.
+		// A code must be redeemed with a verifier if and only if its login had a challenge. redeem sends a verifier by default,
+		// and signIn uses PKCE.
 		s.expectResponse(s.redeem(code(), "code_verifier", ""), 200, "id_token")
 		s.expectResponse(s.redeem(code()), 400, "had no code_challenge")
 		s.expectResponse(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")

@@ -12,13 +12,13 @@ import (
 // identityTimeout limits how long a page waits for the company's record. The page also works without it.
 const identityTimeout = 2 * time.Second
 
-// identity is what the pages show of the company. It comes from the verified record, and never from a request.
+// identity is the company's name and domain as shown on the login pages. It comes from the verified record, never from a request.
 type identity struct {
 	Name   string
 	Domain string // empty if the company has no home page to link to
 }
 
-// URL returns the home page of the registered domain.
+// URL returns the URL of the company's home page.
 func (i identity) URL() string {
 	if strings.HasPrefix(i.Domain, "localhost:") { // only test countries allow this
 		return "http://" + i.Domain + "/"
@@ -43,7 +43,7 @@ func (p *Provider) refreshIdentity(ctx context.Context) {
 	}
 
 	shown := &identity{Name: self.Record.Name, Domain: self.Record.Domain}
-	if shown.URL() == p.config.Issuer+"/" { // the connector has the whole domain, and serves no home page
+	if shown.URL() == p.config.Issuer+"/" { // the connector occupies the whole domain, and serves no home page
 		shown.Domain = ""
 	}
 	p.identity.Store(shown)

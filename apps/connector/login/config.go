@@ -20,26 +20,26 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Config is what a Provider needs.
+// Config holds a Provider's settings and dependencies.
 type Config struct {
-	Issuer  string      // on the company's accredited domain. It may have a path
-	ID      registry.ID // the company's
+	Issuer  string      // a URL on the company's accredited domain; may have a path
+	ID      registry.ID // the company's ID
 	Company *company.Company
 	Store   *customers.Store // also provides the applications and the clock
 	Rows    storage.Rows     // the same rows as Store's
 	Scopes  Scopes
-	Wallets []Wallet // the wallets that the page suggests
+	Wallets []Wallet // the wallets that the login page suggests
 
-	// Epoch is the company's ownership epoch under the owner who runs this connector. A sale raises the epoch in the
-	// registry, after which the connector rejects all sign-ins. Default: 1.
+	// Epoch is the ownership epoch that the company's record must have. A sale raises the epoch in the registry, after which the
+	// connector rejects all sign-ins. Default: 1.
 	Epoch    uint64
 	Resolver *resolver.Resolver // the same resolver as Company's
 
 	Clients *limit.Clients // default: no proxy is trusted
-	Log     *slog.Logger   // default: none. zitadel/oidc writes to slog's default logger: see LimitLog
+	Log     *slog.Logger   // default: discard; zitadel/oidc uses slog's default logger (see RateLimitLog)
 }
 
-// Wallet is a wallet's host.
+// Wallet is a browser wallet that the login page suggests.
 type Wallet struct{ Name, URL string }
 
 var (

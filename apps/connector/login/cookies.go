@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the sealed login
+	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the encrypted login
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked marks that the last login succeeded. Each login deletes it when it starts, so the holder can choose a
-	// wallet again after declining, or if the wallet is gone.
+	// cookieWorked is present if the last login succeeded. Each login deletes it at the start, so the holder can choose a wallet
+	// again after declining, or if the wallet is gone.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
@@ -21,7 +21,7 @@ const (
 	// maxCookies limits the total bytes of a browser's login cookies. Browsers drop a cookie above 4 KiB. Proxies reject
 	// a header above 8 KiB, which must also hold the application's cookies.
 	maxCookies = 3500
-	maxLogin   = 3200 // bytes of one sealed login, which must fit in a response header
+	maxLogin   = 3200 // bytes of one encrypted login, which must fit in a response header
 
 	// maxHeader is nginx's default limit for response headers, minus room for the lines that are added last.
 	maxHeader   = 4096 - 160
@@ -69,10 +69,10 @@ func (c cookies) get(r *http.Request, name string) string {
 
 // addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. The
 // response header may not have room for every deletion, so the largest of those cookies go first.
-func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed string) {
+func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })
-	size := len(c.name(cookieLogin)) + len(id) + len(sealed)
+	size := len(c.name(cookieLogin)) + len(id) + len(encrypted)
 	var old []*http.Cookie
 	for _, cookie := range all {
 		if strings.HasPrefix(cookie.Name, c.name(cookieLogin)) {
@@ -83,7 +83,7 @@ func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed str
 		}
 	}
 
-	c.set(w, cookieLogin+id, sealed, loginLife)
+	c.set(w, cookieLogin+id, encrypted, loginLife)
 	slices.SortStableFunc(old, func(a, b *http.Cookie) int { return len(b.Value) - len(a.Value) })
 	for _, cookie := range old {
 		if headerRoom(w) >= cookieExtra {

@@ -1,7 +1,7 @@
 // Package login is the connector's OpenID Connect provider (docs/apps/connector.md, "Login"). It implements the
 // authorization code flow with zitadel/oidc.
 //
-//	/authorize  checks the application's request, seals it into a cookie, and shows the wallets     authorize.go
+//	/authorize  checks the application's request, encrypts it into a cookie, and shows the wallets  authorize.go
 //	/wallet     sends the browser to the chosen wallet, with a signed request                       authorize.go
 //	/answer     verifies the wallet's response, admits the customer, and returns a code             answer.go
 //	/token      redeems the code; it and /userinfo read the claims from the customer's vault        token.go

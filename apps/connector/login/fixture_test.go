@@ -47,7 +47,7 @@ const (
 	secret    = "a secret+of 100% the shop"
 )
 
-// fixture is a provider on a real store, with a real gate. Its browsers and applications call the handler directly.
+// fixture is a login provider with a real store and a real gate. Test browsers and applications call its handler directly.
 type fixture struct {
 	*testing.T
 	*gatetest.World
@@ -58,7 +58,7 @@ type fixture struct {
 	provider    *login.Provider
 	mux         *http.ServeMux
 	began       time.Time
-	clockOffset atomic.Int64 // added to began, it gives the connector's clock, which only the test moves
+	clockOffset atomic.Int64 // the connector's clock is began + clockOffset, and only the test moves it
 	log         bytes.Buffer
 }
 
@@ -66,7 +66,7 @@ func scope(shapes ...string) login.Scope {
 	return login.Scope{Permission: grant.Permission{Purpose: gatetest.Purpose, Shapes: shapes}, Life: 90}
 }
 
-// rsaKey is made once, since that takes longer than most tests.
+// rsaKey is generated once for all tests, because generating it takes longer than most tests.
 var rsaKey = sync.OnceValue(func() []byte { return x509.MarshalPKCS1PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, 2048))) })
 
 const keyPeriod = 30 * 24 * time.Hour
@@ -125,7 +125,7 @@ func newFixtureWithoutKeys(t *testing.T) *fixture {
 	return s
 }
 
-// setApplications reopens the store with these applications. They apply after restart.
+// setApplications reopens the store with these applications. The provider uses them after the next restart.
 func (s *fixture) setApplications(applications ...customers.Application) {
 	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{
 		Company:      s.shop.ID,
@@ -134,7 +134,7 @@ func (s *fixture) setApplications(applications ...customers.Application) {
 	}))
 }
 
-// restart goes on with another provider on the same store.
+// restart replaces the provider with a new one on the same store.
 func (s *fixture) restart() {
 	s.provider = rogue.Must(login.New(s.config))
 	s.mux = http.NewServeMux()
@@ -154,7 +154,7 @@ func (r reply) json() (v map[string]any) {
 	return v
 }
 
-// RoundTrip lets a client reach the provider, from this machine unless the request says otherwise.
+// RoundTrip serves r with the provider's handler. The client address is loopback, unless r.RemoteAddr is set.
 func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	in := httptest.NewRequest(r.Method, r.URL.String(), r.Body)
 	in.Header = r.Header
@@ -168,7 +168,7 @@ func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// browser keeps cookies, and follows no redirect.
+// browser is an HTTP client that keeps cookies and does not follow redirects.
 type browser struct {
 	*fixture
 	client  *http.Client
@@ -188,7 +188,7 @@ func (s *fixture) browser() *browser {
 	}
 }
 
-// send posts the form, or gets the address if that is nil.
+// send posts form to address, or sends a GET request if form is nil.
 func (b *browser) send(address string, form url.Values) reply {
 	r := rogue.Must(http.NewRequest("GET", address, strings.NewReader(form.Encode())))
 	r.Header = b.header.Clone()
@@ -202,7 +202,7 @@ func (b *browser) send(address string, form url.Values) reply {
 	return reply{answer, string(rogue.Must(io.ReadAll(answer.Body)))}
 }
 
-// clone returns a browser with the cookies that this one has now.
+// clone returns a new browser with a copy of b's cookies.
 func (b *browser) clone() *browser {
 	twin := b.browser()
 	site := rogue.Must(url.Parse("https://shop.example/"))
@@ -210,7 +210,7 @@ func (b *browser) clone() *browser {
 	return twin
 }
 
-// with returns the values after the changes, which are pairs of a name and a value. An empty value removes the name.
+// with applies changes, which alternates names and values, to values. An empty value removes the parameter.
 func with(values url.Values, changes []string) url.Values {
 	for i := 0; i < len(changes); i += 2 {
 		values.Set(changes[i], changes[i+1])
@@ -221,7 +221,7 @@ func with(values url.Values, changes []string) url.Values {
 	return values
 }
 
-// authorize sends a valid authorization request of the shop. changes override its parameters, as in with.
+// authorize sends a valid authorization request for the shop. changes holds name-value pairs that override its parameters.
 func (b *browser) authorize(changes ...string) reply {
 	return b.send(issuer+"/authorize?"+with(url.Values{
 		"client_id":             {"shop"},
@@ -260,7 +260,8 @@ func approvalURL(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {
 	return rogue.Must(r.SignedIn(p.Grant, g, time.Now()))
 }
 
-// storeAndGrant makes a strand for each shape of the request, puts the records there in the order of the shapes, and grants them.
+// storeAndGrant creates a strand for each shape in the request, stores records[i] in the strand of the i-th shape, and grants the
+// strands.
 func (s *fixture) storeAndGrant(p gatetest.Passport, r *grant.Request, records ...string) *grant.Grant {
 	var paths []string
 	for i, name := range r.Shapes {
@@ -280,7 +281,7 @@ func (s *fixture) put(p gatetest.Passport, path, shape, record string) {
 	}
 }
 
-// callbackQuery returns the query with which a reply leads to the application.
+// callbackQuery checks that r redirects to the application's callback, and returns the redirect's query.
 func (s *fixture) callbackQuery(r reply) url.Values {
 	s.Helper()
 	rest, ok := strings.CutPrefix(r.Header.Get("Location"), callback+"&")
@@ -291,7 +292,7 @@ func (s *fixture) callbackQuery(r reply) url.Values {
 	return query
 }
 
-// code opens the wallet's answer, and returns the authorization code that the application gets.
+// code visits the URL of the wallet's response, and returns the authorization code that the application gets.
 func (b *browser) code(answer string) string {
 	b.Helper()
 	query := b.callbackQuery(b.send(answer, nil))
@@ -301,14 +302,14 @@ func (b *browser) code(answer string) string {
 	return query.Get("code")
 }
 
-// signIn returns the code of a sign-in alone.
+// signIn signs Alice in without a grant, and returns the authorization code.
 func (s *fixture) signIn() string {
 	s.Helper()
 	b := s.browser()
 	return b.code(approvalURL(s.alice, b.begin("openid"), nil))
 }
 
-// expectErrorRedirect expects this error at the application, with a description that has the text.
+// expectErrorRedirect checks that r redirects to the application with the OAuth error kind, and a description that contains text.
 func (s *fixture) expectErrorRedirect(r reply, kind, text string) {
 	s.Helper()
 	if q := s.callbackQuery(r); q.Has("code") || q.Get("error") != kind || !strings.Contains(q.Get("error_description"), text) {
@@ -316,7 +317,7 @@ func (s *fixture) expectErrorRedirect(r reply, kind, text string) {
 	}
 }
 
-// expectResponse expects a status, a body that has the text, and no redirect.
+// expectResponse checks that r has the given status, has a body that contains text, and is not a redirect.
 func (s *fixture) expectResponse(r reply, status int, text string) {
 	s.Helper()
 	if r.StatusCode != status || !strings.Contains(r.body, text) || r.Header.Get("Location") != "" {
@@ -324,7 +325,7 @@ func (s *fixture) expectResponse(r reply, status int, text string) {
 	}
 }
 
-// redeem sends the shop's token request. changes override its parameters, as in with.
+// redeem sends the shop's token request. changes holds name-value pairs that override its parameters.
 func (s *fixture) redeem(code string, changes ...string) reply {
 	return s.browser().send(issuer+"/token", with(url.Values{
 		"grant_type":    {"authorization_code"},
@@ -343,7 +344,7 @@ func (s *fixture) userinfo(token any) reply {
 	return b.send(issuer+"/userinfo", nil)
 }
 
-// rows returns each row with the prefix as its key and value.
+// rows returns each row with the prefix as the string "key value".
 func (s *fixture) rows(prefix string) (rows []string) {
 	err := s.config.Rows.View(s.Context(), func(r storage.Reader) error {
 		return r.Scan(prefix, "", func(key string, value []byte) bool {

@@ -25,12 +25,12 @@ import (
 )
 
 const (
-	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications
-	// cache it in time, and stays published for one period afterwards. Periods count from 1970, so connectors agree
-	// on the key without a leader.
+	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications cache it in
+	// time, and stays published for one period afterwards. Periods are numbered from the Unix epoch, so connectors agree on the
+	// key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
-	rereadKeys = time.Second // the cache's lifetime; another connector may have replaced the keys
+	rereadKeys = time.Second // how long keys are cached, since another connector may replace them
 )
 
 type storedKey struct {
@@ -38,9 +38,9 @@ type storedKey struct {
 	Seal []byte `json:"seal"` // for XChaCha20-Poly1305
 }
 
-// key has the secrets of one period.
+// key holds the signing and encryption keys of one period.
 type key struct {
-	jwk  jose.JSONWebKey // private
+	jwk  jose.JSONWebKey // the private signing key
 	seal []byte
 }
 
@@ -50,7 +50,7 @@ type keySet struct {
 	read time.Time
 }
 
-// keyring makes, stores and caches the keys.
+// keyring generates, stores and caches the login keys.
 type keyring struct {
 	rows    storage.Rows
 	now     func() time.Time
@@ -63,13 +63,13 @@ func periodOf(t time.Time) int64 { return t.Unix() / int64(keyPeriod/time.Second
 func periodKey(period int64) string { return fmt.Sprintf("%06d", period) }
 
 func (k *keyring) current(ctx context.Context) (*keySet, error) {
-	now := k.now().Round(0) // the monotonic clock stops during a suspend
+	now := k.now().Round(0) // use wall time: the monotonic clock stops during a suspend
 	if s := k.cached.Load(); s != nil && now.Sub(s.read).Abs() < rereadKeys && periodOf(s.read) == periodOf(now) {
 		return s, nil
 	}
 
 	s, err, _ := k.loading.Do("", func() (any, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // other requests wait for the result
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // shared with other requests
 		defer cancel()
 
 		s := &keySet{read: now}
@@ -109,7 +109,7 @@ func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
 	return found, err
 }
 
-// IsKeyRow reports whether the row with this name has login keys. A provider creates its keys if there are no such rows.
+// IsKeyRow reports whether the named store row holds login keys. A Provider generates new keys if there are no such rows.
 func IsKeyRow(name string) bool { return strings.HasPrefix(name, rowKeys) }
 
 func parseKey(row string, value []byte) (key, error) {
@@ -199,7 +199,7 @@ func (s *keySet) public() (set jose.JSONWebKeySet) {
 	return set
 }
 
-// sign returns a JWT of this type.
+// sign signs claims with the current key, as a JWT whose typ header is typ.
 func (s *keySet) sign(typ jose.ContentType, claims any) (string, error) {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.RS256, Key: s.keys[0].jwk}, new(jose.SignerOptions).WithType(typ))
 	if err != nil {
@@ -218,12 +218,12 @@ func (s *keySet) verify(typ, token string) []byte {
 	return payload
 }
 
-// use is the purpose of a sealed value. It prevents a value from being accepted for another purpose.
+// use is the purpose of an encrypted value. It prevents a value from being accepted for another purpose.
 type use string
 
 const asCookie, asState, asCode use = "cookie", "state", "code"
 
-// seal encodes v as JSON, and encrypts and authenticates it.
+// encrypt encodes v as JSON, and encrypts and authenticates it.
 func (s *keySet) seal(as use, v any) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
@@ -237,16 +237,16 @@ func (s *keySet) seal(as use, v any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(nonce, nonce, plain, []byte(as))), nil
 }
 
-// open decrypts text into v. It returns false unless seal created the text for this use.
+// decrypt decrypts text into v. It returns false unless encrypt created the text for the same use.
 func (s *keySet) open(as use, text string, v any) bool {
 	const n = chacha20poly1305.NonceSizeX
-	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(sealed) < n {
+	encrypted, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || len(encrypted) < n {
 		return false
 	}
 	for _, k := range s.keys {
 		aead, _ := chacha20poly1305.NewX(k.seal) // keyring.read has checked the size
-		if plain, err := aead.Open(nil, sealed[:n], sealed[n:], []byte(as)); err == nil {
+		if plain, err := aead.Open(nil, encrypted[:n], encrypted[n:], []byte(as)); err == nil {
 			return json.Unmarshal(plain, v) == nil
 		}
 	}

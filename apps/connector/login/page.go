@@ -50,7 +50,7 @@ func languageOf(r *http.Request) string {
 	return "en"
 }
 
-// stop is an error that cannot be returned to an application, so the page shows it.
+// pageError is an error that is shown to the user on a page, because it cannot be returned to an application.
 type stop struct {
 	status int
 	text   string // a key of texts
@@ -63,7 +63,8 @@ var errNoLogin = &stop{http.StatusBadRequest, "noLogin", ""}
 
 func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "setUp", detail} }
 
-// view is what the template shows: a stop, a form for the application, a redirect, or the wallets.
+// view is the page template's data. A page shows an error, a form that posts to the application, a redirect, or the wallet
+// chooser.
 type view struct {
 	Language, Host string
 	Company        *identity // may be nil
@@ -72,9 +73,9 @@ type view struct {
 
 	Stop, Detail string
 
-	Post   url.Values // goes to Action
+	Post   url.Values // form fields to post to Action
 	Script template.JS
-	Next   string // an address that is too long for a header
+	Next   string // a redirect target that is too long for a Location header
 
 	Action, Login string
 	Wallets       []choice
@@ -106,9 +107,9 @@ func inBackground(r *http.Request) bool {
 	}
 }
 
-// page makes a handler for a route that browsers visit.
+// page wraps the handler of a route that browsers visit. It adds security headers and a rate limit, and shows errors as a page.
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
-	// form-action also applies to the redirect, which leads to a wallet or an application.
+	// The CSP directive form-action also applies to the redirect after a form post, which leads to a wallet or an application.
 	policy := "default-src 'none'; style-src " + hashSource(pageCSS) + "; script-src " + hashSource(submit) + "; img-src data:; " +
 		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
 		"frame-ancestors 'none'; base-uri 'none'"
@@ -146,10 +147,10 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			s = &stop{http.StatusServiceUnavailable, "notNow", ""}
 		}
 
-		if s.status == http.StatusBadRequest { // other statuses mean a flood or an outage, and must not cause a lookup
+		if s.status == http.StatusBadRequest { // other statuses mean a flood or an outage, so skip the registry lookup
 			p.refreshIdentity(r.Context())
 		}
-		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests show that it renders
+		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests cover the template
 	}), maxForm)
 }
 
@@ -200,6 +201,6 @@ func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = page.WriteTo(w) // fails only if the browser has left
+	_, _ = page.WriteTo(w) // fails only if the browser has disconnected
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// cancel presses Cancel on the chooser page. extra has further fields, as in with.
+// cancel presses Cancel on the chooser page. extra holds additional form fields as name-value pairs.
 func (b *browser) cancel(page reply, extra ...string) reply {
 	id := loginField.FindStringSubmatch(page.body)[1]
 	return b.send(issuer+"/wallet", with(url.Values{"login": {id}, "cancel": {"1"}}, extra))
@@ -32,14 +32,15 @@ func TestCancelReturnsAccessDeniedAndEndsTheLogin(t *testing.T) {
 		t.Errorf("got the stats %+v, want 1 denied", got)
 	}
 
-	// The wallet may still be open in another tab.
+	// The wallet may still be open in another tab. Its approval must fail after the cancellation.
 	s.expectResponse(b.send(approvalURL(s.alice, request, nil), nil), 400, "already been completed")
 
 	posted := b.cancel(b.authorize("response_mode", "form_post"))
 	s.expectResponse(posted, 200, `name="error" value="access_denied"`)
 }
 
-// A registry rejects names with direction marks, but accepts right-to-left letters.
+// The company's name must be HTML-escaped and isolated in <bdi>. A registry rejects names with direction marks, but accepts
+// right-to-left letters.
 func TestPagesNameTheCompanyAsText(t *testing.T) {
 	s := newFixture(t)
 	s.expectResponse(s.browser().authorize(), 200, "<bdi>Shop</bdi>")
@@ -70,7 +71,7 @@ func TestErrorPageLinksOnlyToTheRegisteredDomain(t *testing.T) {
 	}
 }
 
-// A connector answers 404 at its own root, so a link there would be a dead end.
+// A connector responds with 404 at its own root, so a link there would be a dead end.
 func TestErrorPageDoesNotLinkToTheConnectorItself(t *testing.T) {
 	s := newFixture(t)
 	for issuer, wantLink := range map[string]bool{"https://shop.example": false, "https://id.shop.example": true} {

@@ -36,7 +36,7 @@ const (
 	pageRate, pageBurst = 5, 100
 )
 
-// Provider is the OpenID Connect provider. It is safe for concurrent use, and several may share the rows.
+// Provider is the OpenID Connect provider. It is safe for concurrent use, and several Providers may share one store.
 type Provider struct {
 	config Config
 	issuer *url.URL
@@ -52,16 +52,16 @@ type Provider struct {
 	begun, signedIn, denied, refused, failed atomic.Uint64
 }
 
-// Stats counts logins since the start.
+// Stats counts logins by outcome since the process started.
 type Stats struct {
-	Begun    uint64 // the page was shown
+	Begun    uint64 // logins whose authorization request was accepted
 	SignedIn uint64
 	Denied   uint64 // the customer declined or cancelled
 	Refused  uint64 // the request or the wallet's response was invalid, or the company may not make the request
 	Failed   uint64 // a registry, a vault or the store did not respond
 }
 
-// New checks the configuration. It does no I/O: keys are made when they are first needed.
+// New validates the configuration. It does no I/O: keys are generated on first use.
 func New(c Config) (*Provider, error) {
 	c.Issuer = strings.TrimSuffix(c.Issuer, "/")
 	c.Epoch = cmp.Or(c.Epoch, 1)
@@ -99,14 +99,14 @@ func (p *Provider) Mount(mux *http.ServeMux) {
 	mux.Handle("GET "+base+pathAnswer, p.page(p.answer))
 }
 
-// Stats returns the counts.
+// Stats returns the login counters.
 func (p *Provider) Stats() Stats {
 	return Stats{p.begun.Load(), p.signedIn.Load(), p.denied.Load(), p.refused.Load(), p.failed.Load()}
 }
 
 func (p *Provider) now() time.Time { return p.config.Store.Now() }
 
-// challenging adds what the library omits: a body size limit, Cache-Control: no-store, and WWW-Authenticate on a 401.
+// withOAuthHeaders adds what zitadel/oidc omits: a body size limit, Cache-Control: no-store, and WWW-Authenticate on a 401.
 func challenging(challenge string, next http.Handler) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// An image, fetch, frame or prefetch must get a 403 and no cookie, and must not use up the wallet's answer.
+// An image, fetch, frame or prefetch request must get a 403 and no cookie, and must not use up the wallet's response.
 func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
@@ -42,7 +42,7 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		}
 	}
 
-	setFetchHeaders(fetchHeaders{}) // an older browser
+	setFetchHeaders(fetchHeaders{}) // an older browser sends no Sec-Fetch headers
 	b.header.Set("Accept", "image/webp,image/png,image/*;q=0.8,*/*;q=0.5")
 	if r := b.authorize(); r.StatusCode != 403 || len(r.Cookies()) > 0 {
 		t.Errorf("image request: got %d and the cookies %v, want 403 and none", r.StatusCode, r.Cookies())
@@ -59,7 +59,7 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		b.code(approvalURL(s.alice, b.begin("openid"), nil))
 	}
 
-	// The answer that was refused in the background is still valid.
+	// The wallet response that was rejected in the background is still valid.
 	b.code(answer)
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// The keys of the rows.
+// The row key prefixes.
 const (
-	rowKeys     = "login/key/"     // period, in six digits: storedKey in JSON
-	rowOutcomes = "login/outcome/" // a login's id: outcome
+	rowKeys     = "login/key/"     // + period in six digits → storedKey as JSON
+	rowOutcomes = "login/outcome/" // + login ID → outcome
 )
 
 // outcome is the state of a login after the wallet has responded.
@@ -27,7 +27,7 @@ const (
 	burnt    outcome = "burnt"    // its code and its access token are invalid
 )
 
-// newID returns the id of a login. Ids sort by time, so that old rows come first.
+// newID returns a new login ID. IDs sort by start time, so that expired rows come first in a scan.
 func newID(began time.Time) string { return idPrefix(began) + rand.Text() }
 
 func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
@@ -35,7 +35,7 @@ func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
 // outcomeLife is how long a login's row is needed after the login starts, with a margin for other connectors' clocks.
 const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
 
-// outcomes are the rows of logins.
+// outcomes stores the outcome of each login.
 type outcomes struct {
 	rows storage.Rows
 	now  func() time.Time
@@ -79,7 +79,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 	return was, err
 }
 
-// end gives an open login its first outcome, and reports whether it was open.
+// end sets the outcome of a login that has none yet, and reports whether it did.
 func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) {
 	was, err := o.change(ctx, id, func(is outcome) outcome {
 		if is == open {
@@ -90,7 +90,8 @@ func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) 
 	return was == open, err
 }
 
-// redeem reports whether this was the first use of a login's code. A later use burns the login.
+// redeem marks a login's code as used, and reports whether this was its first use. A second use also invalidates the access
+// token.
 func (o outcomes) redeem(ctx context.Context, id string) (bool, error) {
 	was, err := o.change(ctx, id, func(is outcome) outcome {
 		if is == answered {

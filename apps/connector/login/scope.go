@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// Scope defines the permission that one OAuth scope name requests.
+// Scope defines the access that one OAuth scope name requests.
 type Scope struct {
-	// Actions defaults to read, unless the scope has only links. The classes of Shapes are added to Class. Since is
-	// ignored: see Months.
+	// Actions defaults to read, unless the scope has only identity links. The classes of Shapes are added to Class. Since is
+	// ignored; use Months instead.
 	grant.Permission
 
 	Months int // how many months of records before the current month; 0 for all
@@ -31,8 +31,8 @@ type Scopes map[string]Scope
 // StandardShapes maps the standard OpenID Connect scopes to shapes.
 var StandardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
 
-// Ask merges the named scopes into one permission. It has all their actions, classes, shapes and links, the most
-// months and the shortest lifetime. Ask fails if the scopes conflict, for example in purpose or terms. The result is
+// Merge combines the named scopes into one grant request. The request has all their actions, classes, shapes and links, the
+// longest history and the shortest lifetime. Merge fails if the scopes conflict, for example in purpose or terms. The result is
 // empty for "openid" alone.
 func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 	var first, firstWithData string
@@ -61,7 +61,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 				ask.Frequency = scope.Frequency
 			case ask.Frequency != scope.Frequency:
 				return ask, apart(firstWithData, name, "differ in frequency")
-			case (len(ask.Shapes) == 0) != (len(scope.Shapes) == 0): // shapes would hide the files of the other scope
+			case (len(ask.Shapes) == 0) != (len(scope.Shapes) == 0): // a shape filter would hide the other scope's files
 				return ask, apart(firstWithData, name, "mix shapes with whole classes")
 			}
 		}

@@ -1,6 +1,6 @@
 package login
 
-// texts are the page's words by language.
+// texts holds the login page's strings for each language.
 var texts = map[string]map[string]string{
 	"en": {
 		"title":    "Sign in with your data passport",

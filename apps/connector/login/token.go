@@ -21,14 +21,15 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// server handles the applications' requests, which the library parses. Methods that it does not implement return an
-// error.
+// server implements the OAuth endpoints for zitadel/oidc, which parses the requests. Methods that server does not implement
+// return an error.
 type server struct {
 	op.UnimplementedServer
 	p *Provider
 }
 
-// client is an authenticated application. The library calls no other method of a Client on the server's routes.
+// client is an authenticated application. The embedded op.Client is nil, because on these routes zitadel/oidc calls only GetID
+// and GrantTypes.
 type client struct {
 	op.Client
 	id string
@@ -37,7 +38,7 @@ type client struct {
 func (c client) GetID() string              { return c.id }
 func (client) GrantTypes() []oidc.GrantType { return []oidc.GrantType{oidc.GrantTypeCode} }
 
-// typAccess distinguishes an access token from an ID token (RFC 9068).
+// typAccess is the JWT typ header that distinguishes an access token from an ID token (RFC 9068).
 const typAccess = "at+jwt"
 
 // accessClaims are the claims of an access token, which is valid only at the userinfo endpoint.
@@ -93,8 +94,8 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 	return client{id: app.ID}, nil
 }
 
-// takeSecret refuses a secret in the URL. It URL-encodes the secret in Basic credentials if the client has not. The
-// library decodes the secret, as RFC 6749 requires, but many clients do not encode it.
+// normaliseSecret rejects a client secret in the URL, and URL-encodes the secret in Basic credentials if the client has not.
+// zitadel/oidc decodes the secret, as RFC 6749 requires, but many clients do not encode it.
 func (p *Provider) takeSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
@@ -149,7 +150,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 		return nil, err
 	}
 	var claims map[string]any
-	if is == answered { // read the claims before spending the code, so that the application can retry after an outage
+	if is == answered { // read the claims before redeeming the code, so that a retry works after an outage
 		claims, err = s.p.claims(ctx, &access)
 		switch {
 		case errors.Is(err, customers.ErrNotFound):
@@ -176,7 +177,7 @@ func (c *code) fault(asked *oidc.AccessTokenRequest, now time.Time) string {
 		return "the code has expired: redeem it within a minute"
 	case asked.RedirectURI != c.Login.RedirectURI:
 		return "redirect_uri is not that of the login: send the same in both requests"
-	case c.Login.Challenge == "" && asked.CodeVerifier != "": // somebody may have stripped the challenge (RFC 9700, 4.8.2)
+	case c.Login.Challenge == "" && asked.CodeVerifier != "": // an attacker may have stripped the challenge (RFC 9700, 4.8.2)
 		return "the login had no code_challenge: send both that and code_verifier, or neither"
 	case c.Login.Challenge != "" && (asked.CodeVerifier == "" || !oidc.VerifyCodeChallenge(challenge, asked.CodeVerifier)):
 		return "code_verifier does not match the login's code_challenge: send the verifier of this login"
@@ -229,7 +230,8 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	return s.p.claims(ctx, &access)
 }
 
-// refusal replaces an outage error with a generic one, because the library would send and log the original message.
+// refusal replaces an outage error with a generic error, because zitadel/oidc would send the original message to the client, and
+// log it.
 func (s server) refusal(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*oidc.Error](err); ok || err == nil {
 		return err

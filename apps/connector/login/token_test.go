@@ -28,7 +28,7 @@ func (s *fixture) expectJSON(got map[string]any, want string) {
 	}
 }
 
-// idToken verifies the ID token with another library, and returns the claims about the holder.
+// idToken verifies the ID token with go-oidc, an independent library, and returns the claims about the holder.
 func (s *fixture) idToken(tokens map[string]any) (claims map[string]any) {
 	s.Helper()
 	ctx := oidc.ClientContext(s.Context(), &http.Client{Transport: s})
@@ -85,7 +85,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	s.expectJSON(s.idToken(s.redeem(emailCode).json()), identity+email+"}")
 	s.expectJSON(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
 
-	// After a revocation only the identity is left, and the connector has kept no personal data.
+	// After a revocation, userinfo returns only the IDs, and the connector has kept no personal data.
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
 	s.expectJSON(s.userinfo(tokens["access_token"]).json(), identity+"}")
 	storeAndLog := strings.Join(s.rows(""), "\n") + s.log.String()
@@ -115,7 +115,7 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	s.expectResponse(s.redeem(code, "client_secret", ""), 401, "invalid_client")
 	s.expectResponse(s.redeem(code, "client_id", "nobody", "client_secret", ""), 401, "invalid_client")
 
-	// A second use of the code fails, and revokes the tokens of the first.
+	// A second use of the code fails, and revokes the access token from the first use.
 	first := s.redeem(code)
 	tokens := first.json()
 	s.expectResponse(s.userinfo(tokens["access_token"]), 200, string(s.alice.ID))
@@ -262,7 +262,7 @@ func TestRotateKeysEndsOldKeysAtAllConnectors(t *testing.T) {
 	if err := other.RotateKeys(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s.advanceClock(time.Second) // as long as RotateKeys has waited
+	s.advanceClock(time.Second) // RotateKeys waited this long for key caches to expire
 
 	if published := s.browser().send(issuer+"/keys", nil).body; strings.Contains(published, oldKey) {
 		t.Errorf("the old key %s is still published: %s", oldKey, published)

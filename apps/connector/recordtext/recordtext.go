@@ -1,5 +1,5 @@
-// Package recordtext writes records as NDJSON or CSV, with who has signed them. The command line and the connector
-// share it. In both formats a record is one line.
+// Package recordtext writes records as NDJSON or CSV, together with their source and signer. The command line and the connector
+// share it. In both formats, each record is one line.
 package recordtext
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// recordLine has the record in a member of its own, so that its members cannot pose as source or signer.
+// recordLine is one line of NDJSON output. The record is nested, so that its members cannot impersonate the source or signer.
 type recordLine struct {
 	Record    jsontext.Value `json:"record"`
 	Source    string         `json:"source"`
@@ -43,9 +43,9 @@ func NDJSON(w io.Writer) func(*company.RecordFile) error {
 	}
 }
 
-// CSV returns a function that writes the records of a file as CSV. Its first call also writes the header, and
-// before that the byte order mark if mark is set. Only the shape's members become columns.
-func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
+// CSV returns a function that writes the records of a file as CSV. Its first call also writes the header, preceded by a byte
+// order mark if withBOM is set. Only the members that the shape defines become columns.
+func CSV(w io.Writer, sh shape.Shape, withBOM bool) func(*company.RecordFile) error {
 	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = escapeControls
@@ -54,7 +54,7 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 	return func(f *company.RecordFile) error {
 		if !begun {
 			begun = true
-			if mark {
+			if withBOM {
 				fmt.Fprint(w, table.BOM)
 			}
 			if err := out.WriteHeader(); err != nil {
@@ -72,7 +72,7 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 	}
 }
 
-// columnsOf returns the members of a shape that are no objects. Those of an inner object are "a.b".
+// columnsOf returns the names of a shape's members, except objects. A member of a nested object is named "a.b".
 func columnsOf(sh shape.Shape) (columns []string) {
 	for _, m := range sh.Members() {
 		if last := len(columns) - 1; last >= 0 && strings.HasPrefix(m.Name, columns[last]+".") {
@@ -83,7 +83,7 @@ func columnsOf(sh shape.Shape) (columns []string) {
 	return columns
 }
 
-// cellsOf returns the members of a valid record. A column "a.b" is the member b of the member a.
+// cellsOf returns a valid record's value for each column. The column "a.b" is the member b of the object a.
 func cellsOf(record []byte, columns []string) []string {
 	var members map[string]jsontext.Value
 	_ = json.Unmarshal(record, &members)
@@ -103,7 +103,8 @@ func cellsOf(record []byte, columns []string) []string {
 	return cells
 }
 
-// escapeControls writes as \uXXXX what steers a terminal or the direction of writing. JSON keeps its meaning.
+// escapeControls replaces control characters, bidirectional controls and line separators with \uXXXX escapes, which do not change
+// the meaning of JSON.
 func escapeControls(text string) string {
 	if !strings.ContainsFunc(text, steers) {
 		return text

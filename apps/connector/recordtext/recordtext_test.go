@@ -36,8 +36,8 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	}
 }
 
-// The CSV has the columns of the record's shape (its schema), and then the metadata. A formula gets an apostrophe, but a
-// negative amount stays a number.
+// The CSV has the columns of the record's shape (its schema), and then the metadata. A formula is prefixed with an apostrophe,
+// but a negative amount stays a number.
 func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
