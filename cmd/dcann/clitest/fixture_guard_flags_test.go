@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 )
 
-// This file has a working command line for each command that lists --trust, --timeout or --retry. The tests in
-// program_guard_flags_e2e_test.go run them against a foreign trust file, a silent server and a closed port.
+// This file has a working command line for each command whose help lists --trust, --timeout or --retry. The tests in
+// program_guard_flags_e2e_test.go run them against another registry's trust file, an unresponsive server and a closed port.
 
-// guardLines has the commands that have no action. guardFixture has the values of their variables. An address that
-// is not the registry's is $server, or for an operator $admin.
+// guardLines holds the command lines of the commands that no actionTable covers. guardFixture defines their variables. Any
+// address other than the registry's is written $server, or $admin for an admin socket.
 var guardLines = map[string]string{
 	"attest":                "attest --attestor $attestor --sign-key $attestorKey --kind passport --claim family_name=Berg $bob",
 	"attestor release":      "attestor release --admin $admin --yes customer",
@@ -77,7 +77,7 @@ var guardLines = map[string]string{
 	"zone verify":           "zone verify --zone $server --zone-root $root",
 }
 
-// unguarded gives the reason for each command that the tests leave out. They also leave out the servers.
+// unguarded lists the commands that the tests skip, each with the reason. The commands that run a server are skipped too.
 var unguarded = map[string]string{
 	"backup list":           waitsForBucket,
 	"backup show":           waitsForBucket,
@@ -102,7 +102,7 @@ const (
 	needsCluster   = "it needs the nodes or the files of a cluster"
 )
 
-// guardAction returns the action that runs a command, or nil.
+// guardAction returns the function that prepares a command's action, or nil if no actionTable has the command.
 func guardAction(command string) func(*proxyFixture) action {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions, clockActions} {
 		if prepare := table[command]; prepare != nil {
@@ -114,7 +114,8 @@ func guardAction(command string) func(*proxyFixture) action {
 
 func listsFlag(c *cobra.Command, flag string) bool { return help.GlobalFlags(c).Lookup(flag) != nil }
 
-// guardedCommands returns the commands that list one of the three flags.
+// guardedCommands returns the commands to test: those whose help lists --trust, --timeout or --retry, except servers and the
+// commands in unguarded.
 func guardedCommands() map[string]*cobra.Command {
 	commands := workingCommands()
 	maps.DeleteFunc(commands, func(name string, c *cobra.Command) bool {

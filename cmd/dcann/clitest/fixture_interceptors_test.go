@@ -14,12 +14,12 @@ import (
 // An interceptor handles a request in place of a server. It may pass the request on to backend.
 type interceptor = func(w http.ResponseWriter, r *http.Request, backend http.Handler)
 
-// badGateway answers like a proxy whose server is down.
+// badGateway responds like a proxy whose backend is down.
 func badGateway(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 	w.WriteHeader(http.StatusBadGateway)
 }
 
-// badGatewayAt answers 502 to requests with this method whose path begins with route.
+// badGatewayAt responds with 502 to requests that have the given method and a path that begins with route.
 func badGatewayAt(method, route string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.HasPrefix(r.URL.Path, "/"+route) {
@@ -33,9 +33,9 @@ func badGatewayAt(method, route string) interceptor {
 // dropRequest loses a write before it reaches the registry.
 func dropRequest(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
 
-// dropResponse lets a write reach the registry, but loses the answer.
+// dropResponse lets a write reach the registry, but drops the response.
 func dropResponse(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // a read
+	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // this POST only reads
 		backend.ServeHTTP(w, r)
 		return
 	}
@@ -43,7 +43,7 @@ func dropResponse(w http.ResponseWriter, r *http.Request, backend http.Handler) 
 	panic(http.ErrAbortHandler)
 }
 
-// dropEachResponseOnce lets every request that changes something take effect, and loses its first answer.
+// dropEachResponseOnce forwards every write, but replaces the response to its first attempt with a 502.
 func dropEachResponseOnce() interceptor {
 	var seen sync.Map
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -65,7 +65,7 @@ func dropEachResponseOnce() interceptor {
 	}
 }
 
-// rewriteResponses changes the answers of a gate for one route.
+// rewriteResponses applies change to the body of each response that a gate sends for route.
 func rewriteResponses(route string, change func(string) string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.URL.Path != "/"+route {
@@ -78,7 +78,7 @@ func rewriteResponses(route string, change func(string) string) interceptor {
 	}
 }
 
-// sendWithBody sends a recorded answer with another body.
+// sendWithBody sends the status and headers of a recorded response, with a different body.
 func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
 	maps.Copy(w.Header(), answer.Header())
 	w.Header().Del("Content-Length")
@@ -86,7 +86,7 @@ func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body
 	_, _ = w.Write(body)
 }
 
-// isDisclosure recognises the request that shows a strand's disclosure to a gate. The tests' uploads are smaller.
+// isDisclosure reports whether r sends a strand's disclosure to a gate. It goes by size: the tests' file uploads are smaller.
 func isDisclosure(r *http.Request) bool {
 	return r.Method == http.MethodPut && r.ContentLength > 250
 }

@@ -29,7 +29,7 @@ func newStorage(t *testing.T) *storage {
 	return &storage{t: t, url: server.URL + "/", root: root}
 }
 
-// addFolder makes a folder with the file old.txt, which has the folder's name as its content. It returns that name.
+// addFolder creates a folder that holds one file, old.txt, whose content is the folder's name. It returns the folder's name.
 func (s *storage) addFolder(folder string) string {
 	if err := os.MkdirAll(filepath.Join(s.root, folder), 0o700); err != nil {
 		s.t.Fatal(err)
@@ -38,7 +38,8 @@ func (s *storage) addFolder(folder string) string {
 	return folder
 }
 
-// readCodes returns the codes in the output of dcann gate invite, by the first column. Each account must have one row.
+// readCodes parses the CSV output of dcann gate invite, and returns the invitation codes by account. It fails the test if an
+// account has several rows.
 func readCodes(t *testing.T, path string, separator rune) map[string]string {
 	t.Helper()
 	r := csv.NewReader(strings.NewReader(strings.TrimPrefix(textOf(path), table.BOM)))
@@ -54,7 +55,8 @@ func readCodes(t *testing.T, path string, separator rune) map[string]string {
 	return codes
 }
 
-// liveProvider is a provider in a test country that has gone live with gate init, in front of its own storage.
+// liveProvider is an accredited provider in a test country. Its gate was set up with dcann gate init, and runs in front of its
+// existing storage.
 type liveProvider struct {
 	*person
 	storage      *storage

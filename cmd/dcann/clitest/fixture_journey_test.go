@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// runJourney makes one of the seed's runs.
+// runJourney plays one random sequence of moves, key changes, backups and restores. The fault seed and run determine the
+// sequence.
 func runJourney(t *testing.T, run uint64) {
 	inVirtualTime(t, func(t *testing.T) {
 		t.Logf("SEED=%d, run %d", testkit.FaultSeed(), run)
@@ -34,23 +35,23 @@ func runJourney(t *testing.T, run uint64) {
 	})
 }
 
-// journey is an emigrant with a model of what the countries have of her.
+// journey is an emigrant, plus a model of what each country's registry stores about the passport.
 type journey struct {
 	*emigrant
 	countries []string
-	route     []string        // the country of each stay in her present history
-	key       string          // her second rotation key
-	readers   []string        // their wallet directories
-	unable    map[string]bool // countries that can no longer take her
+	route     []string        // the countries in the passport's current history, in order
+	key       string          // the file of the second rotation key
+	readers   []string        // the wallet directories of users who resolve the passport
+	unable    map[string]bool // countries that the passport cannot move to any more
 
-	// unsaved has, for each country, the first change since its backup.
+	// unsaved holds each country's first change since its last backup. A restore would lose that change.
 	unsaved map[string]unsavedChange
 }
 
 type unsavedChange struct {
-	stay      int // index in the route
+	stay      int // index in journey.route
 	isArrival bool
-	isClosing bool // the backup has the transfer
+	isClosing bool // the backup has the transfer, but not its closing
 }
 
 func newJourney(t *testing.T) *journey {
@@ -61,7 +62,7 @@ func newJourney(t *testing.T) *journey {
 
 func (j *journey) home() string { return j.route[len(j.route)-1] }
 
-// change makes a move, a change of a key, or a backup.
+// change takes one random step: a move, a key change or a backup.
 func (j *journey) change(random *rand.Rand) {
 	others := slices.DeleteFunc(slices.Clone(j.countries), func(c string) bool { return c == j.home() })
 	switch n := random.IntN(10); {
@@ -80,7 +81,8 @@ func (j *journey) change(random *rand.Rand) {
 	}
 }
 
-// chooseRestore returns a country whose restore is not excluded. It prefers one that would lose something.
+// chooseRestore picks a random country to restore, except those for which isBeyondRepair is true. It prefers a country that would
+// lose a change.
 func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 	var candidates []string
 	for _, c := range j.countries {
@@ -97,7 +99,7 @@ func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 	return candidates[random.IntN(len(candidates))], true
 }
 
-// noteChange notes a change of the present stay.
+// noteChange records a change in the passport's current country, unless that country already has an unsaved change.
 func (j *journey) noteChange(isArrival bool) {
 	if _, noted := j.unsaved[j.home()]; !noted {
 		j.unsaved[j.home()] = unsavedChange{stay: len(j.route) - 1, isArrival: isArrival}
@@ -136,8 +138,8 @@ func (j *journey) changeKey() {
 	j.addReader()
 }
 
-// isBeyondRepair reports whether a restore would lose an arrival from, or a closing in, a country that has taken the
-// passport back since.
+// isBeyondRepair reports whether restoring country would lose a change that the holder cannot repair. That is an arrival from a
+// country to which the passport has since returned, or a closing in country if the passport has since returned there.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
 	if lost.isClosing {
@@ -158,7 +160,7 @@ func (j *journey) restoreAndRepair(country string) {
 	case !hasLost:
 	case lost.isClosing: // the country closes the transfer again by itself
 		j.unable[country] = true
-	case country == j.home(): // her history goes on from the backup, without the later stays
+	case country == j.home(): // the history resumes from the backup, without the later moves
 		j.do(country, "repair --key ./safe")
 		for _, abroad := range j.route[lost.stay:] {
 			if abroad != country {
@@ -166,7 +168,7 @@ func (j *journey) restoreAndRepair(country string) {
 			}
 		}
 		j.route = j.route[:lost.stay+1]
-	default: // the country points to where she last went from there
+	default: // repeat the passport's last move out of the restored country
 		last := len(j.route) - 1
 		for j.route[last] != country {
 			last--
@@ -183,14 +185,14 @@ func (j *journey) restoreAndRepair(country string) {
 	j.addReader()
 }
 
-// addReader has a new reader look the passport up.
+// addReader resolves the passport with a new, empty wallet.
 func (j *journey) addReader() {
 	j.readers = append(j.readers, fmt.Sprint("reader-", len(j.readers)))
 	j.expectFinds(j.readers[len(j.readers)-1])
 }
 
 func (j *journey) expectReadersFindHer() {
-	time.Sleep(time.Minute) // virtual time, in which cached answers expire
+	time.Sleep(time.Minute) // let the cached responses expire
 	for _, reader := range j.readers {
 		j.expectFinds(reader)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// privateFile returns a new file with this text and the mode 0600.
+// privateFile writes text to a new file with mode 0600, and returns its path.
 func privateFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "file")
 	rogue.Must(0, os.WriteFile(path, []byte(text), 0o600))
@@ -20,7 +20,7 @@ func keyFileOf(t *testing.T, key jws.PrivateKey) string {
 	return privateFile(t, string(rogue.Must(key.PEM())))
 }
 
-// keyHolder has a passport with the rotation keys safe and phone, and the granted strand purchases.
+// keyHolder is a holder whose passport has the rotation keys "safe" and "phone", and the private strand "purchases".
 type keyHolder struct {
 	*person
 	id, vault string

@@ -23,12 +23,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// listBench is a registry of one node with a provider. The commands run in processes of their own.
+// listBench is a single-node registry with one provider. Each command runs in its own process.
 type listBench struct {
 	*testing.B
 	dir, address string
 	provider     registry.ID
-	cpu          time.Duration // processor time of the last command
+	cpu          time.Duration // CPU time of the last command
 }
 
 // newListBench starts a node that applies its rate limits to loopback too, except the limit on new records.
@@ -56,7 +56,7 @@ func (l *listBench) check(err error) {
 	}
 }
 
-// run returns the output of a command, its time, and the peak of its memory in MiB as Linux reports it.
+// run runs a command, and returns its output, its duration, and its peak memory in MiB as Linux reports it.
 func (l *listBench) run(args ...string) (out string, took time.Duration, peak float64) {
 	cmd := exec.Command("dcann", args...)
 	cmd.Dir = l.dir
@@ -122,7 +122,7 @@ func (l *listBench) customers(n int) []string {
 	return rows
 }
 
-// table writes a spreadsheet of n rows, which repeats the customers if it must.
+// table writes a CSV file of n rows, and returns its name. It repeats customers if there are fewer than n.
 func (l *listBench) table(n int, customers []string) (name string) {
 	name = fmt.Sprint(n, ".csv")
 	f, err := os.Create(filepath.Join(l.dir, name))

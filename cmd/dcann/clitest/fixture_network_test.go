@@ -22,7 +22,7 @@ import (
 type memoryNetwork struct {
 	mu        sync.Mutex
 	listeners map[string]*memoryListener // by port, or by the path of a unix socket
-	ports     int                        // how many it has given out
+	ports     int                        // the number of ports allocated so far
 }
 
 var inMemory = memoryNetwork{listeners: map[string]*memoryListener{}}
@@ -35,7 +35,7 @@ func (m *memoryNetwork) port() int {
 	return 20000 + m.ports%40000
 }
 
-// locate returns an address and its key in listeners. localhost is the only name that it knows.
+// locate resolves an address, and returns it with its key in m.listeners. The only host name that resolves is localhost.
 func (m *memoryNetwork) locate(network, address string) (at net.Addr, key string, err error) {
 	if network == "unix" {
 		key, err = filepath.Abs(address)
@@ -62,7 +62,7 @@ func (m *memoryNetwork) locate(network, address string) (at net.Addr, key string
 	return &net.TCPAddr{IP: ip, Port: port}, strconv.Itoa(port), err
 }
 
-// listen is service.Listen. Outside virtual time it opens a real listener.
+// listen replaces httpservice.Listen. Outside virtual time it opens a real listener.
 func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network, address string) (net.Listener, error) {
 	if !isVirtual() {
 		return c.Listen(ctx, network, address)
@@ -95,7 +95,7 @@ func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network
 	return l, nil
 }
 
-// skipDNSInVirtualTime leaves host names to memoryNetwork.dial.
+// skipDNSInVirtualTime turns off DNS lookups in virtual time, so that host names reach memoryNetwork.dial unresolved.
 func skipDNSInVirtualTime() {
 	lookup := outbound.Lookup
 	outbound.Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
@@ -106,7 +106,7 @@ func skipDNSInVirtualTime() {
 	}
 }
 
-// dial is outbound.Dial. Outside virtual time it opens a real connection.
+// dial replaces outbound.Dial. Outside virtual time it opens a real connection.
 func (m *memoryNetwork) dial(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 	if !isVirtual() {
 		return d.DialContext(ctx, network, address)
@@ -156,7 +156,8 @@ func (l *memoryListener) Accept() (net.Conn, error) {
 	}
 }
 
-// stream is one direction of a connection. Unlike net.Pipe it has a buffer, so a server can answer before it has read.
+// stream is one direction of a connection. Unlike net.Pipe it is buffered, so a server can respond before it has read the whole
+// request.
 type stream struct {
 	mu             sync.Mutex
 	changed        sync.Cond
@@ -177,7 +178,8 @@ func newStream() *stream {
 	return s
 }
 
-// change runs do under the lock, and wakes all waiters. It returns nil, for the methods of net.Conn.
+// change calls do with the lock held, and wakes all waiters. It always returns nil, so that net.Conn methods can return its
+// result.
 func (s *stream) change(do func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,7 +188,7 @@ func (s *stream) change(do func()) error {
 	return nil
 }
 
-// await waits at one end until ready returns true. The caller holds mu.
+// await blocks until ready returns true, the given end is closed, or its deadline passes. The caller must hold s.mu.
 func (s *stream) await(at *streamEnd, ready func() bool) error {
 	for {
 		switch left := time.Until(at.deadline); {

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// applicants is a registry with companies that apply for accreditation. They share one domain, which lists them all.
+// applicants is a registry with companies that apply for accreditation. They share one domain, whose domain file lists them all.
 type applicants struct {
 	*person
 	key, domain string
@@ -41,7 +41,7 @@ func localDomain(t testing.TB, h http.HandlerFunc) string {
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-// apply registers a company, and lists it at the domain.
+// apply registers a company, and adds its identifier to the domain file.
 func (a *applicants) apply(name string, flags ...string) string {
 	if !slices.Contains(flags, "--domain") {
 		flags = append([]string{"--domain", a.domain}, flags...)
@@ -60,7 +60,7 @@ func (a *applicants) setStatus(id, status string) {
 	a.mustRun("org", "status", "--yes", "--accreditation-key", a.key, "--status", status, id)
 }
 
-// expect runs a command, whose output must match the pattern.
+// expect runs a command, and checks its exit code and that its output matches pattern.
 func (a *applicants) expect(code int, pattern string, args ...string) {
 	a.t.Helper()
 	got, stdout, stderr := a.run(a.t.Context(), args...)
@@ -69,10 +69,11 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 	}
 }
 
-// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the secret of the desk's link.
+// requestLogLine matches the server log line for a slow or failed request. The line shows the route pattern and not the path, so
+// it does not reveal the secret in the clerk page's link.
 var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
-// startDesk runs dcann org desk, and returns its link.
+// startClerkPage runs dcann org desk, and returns the clerk page's link.
 func startDesk(t testing.TB, registry, dir, address string, flags ...string) (link string, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)
@@ -104,7 +105,8 @@ func startDesk(t testing.TB, registry, dir, address string, flags ...string) (li
 	return link, stop
 }
 
-// browse gets a page, or posts a form to it, and expects a status and a text. header alternates names and values.
+// browse gets a page, or posts form to it if form is not nil. It checks the status and that the body contains want. header
+// alternates names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
@@ -131,7 +133,7 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 	return string(body)
 }
 
-// fillIn opens an application, and returns its address and its form with a decision.
+// fillIn opens an application on the clerk page. It returns the page's URL, and the form filled in with verdict and note.
 func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 	page := link + "application?id=" + id
 	form := url.Values{"verdict": {verdict}, "note": {note}}
@@ -142,7 +144,7 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 	return page, form
 }
 
-// registeredProvider has the sign key old.pem, and two endpoints.
+// registeredProvider is a provider with the signing key old.pem and two endpoints.
 type registeredProvider struct {
 	*person
 	id, accreditation string
@@ -156,7 +158,8 @@ func registerProvider(t *testing.T) registeredProvider {
 	return registeredProvider{p, id, accreditation}
 }
 
-// runLine runs a command line, in which DID is the provider and ./NAME is one of its files.
+// runLine runs a command line. It replaces DID with the provider's identifier, and ./NAME with a file in the provider's
+// directory.
 func (p registeredProvider) runLine(line string) commandResult {
 	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
 	for i, arg := range args {

@@ -7,19 +7,21 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// writer is a command line that writes the file $out, or files in the directory $dir. writerFixture has the other variables.
+// writer describes a command line that writes the file $out, or files in the directory $dir. writerFixture defines the other
+// variables.
 type writer struct {
 	line           string
-	setup          string // command lines that make what it needs in $dir, with semicolons between them
-	initialContent string // the variable whose value $out has at first
-	server         string // whose responses get the faults: gate, registry or operator
-	replaces       bool   // it may replace a file with a whole one; otherwise no file ever changes
-	check          string // a command line that accepts only a whole $out
-	exact          bool   // a whole file has the same bytes each time
-	optional       bool   // if it cannot write, it warns and succeeds
+	setup          string // semicolon-separated command lines that prepare $dir
+	initialContent string // the variable that holds the initial content of $out
+	server         string // where faults are injected: gate, registry or operator
+	replaces       bool   // may replace a file with a complete one; if false, no existing file may change
+	check          string // a command line that succeeds only if $out is complete
+	exact          bool   // a complete file has the same bytes in every run
+	optional       bool   // the command only warns if it cannot write the file
 	slow           bool   // only the e2e tests run it
 
-	// preserves is for a command that adds to $out in place. It reports whether $out still has all that it had.
+	// preserves is set for a command that updates $out in place. It reports whether the new content still includes all of the
+	// old.
 	preserves func(f *writerFixture, was, now string) bool
 }
 
@@ -41,7 +43,7 @@ const (
 	benchFill  = "bench fill --provider $vault --conns 1 --batch 50 --ids $out -n "
 )
 
-// followsGrant is a company's command that adds a successor to the file of a grant.
+// followsGrant returns the writer for a company's command that adds a grant's successor to the grant file.
 func followsGrant(line string) writer {
 	return writer{line: line + " --trust $trust --key $shopKey", initialContent: "replacedGrant", server: "gate", replaces: true, exact: true,
 		optional: true}
@@ -52,7 +54,7 @@ func keepsLines(_ *writerFixture, was, now string) bool {
 	return strings.HasPrefix(now, was) && strings.HasSuffix(now, "\n")
 }
 
-// keepsAnswer reports whether the state file of dcann watch still knows Alice's passport.
+// keepsAnswer reports whether the state file of dcann watch still has an entry for Alice's passport.
 func keepsAnswer(f *writerFixture, _, now string) bool {
 	state, err := recorddiff.Open(f.alice.writeFile("state", now))
 	if err != nil {
@@ -69,7 +71,7 @@ func keepsAnswer(f *writerFixture, _, now string) bool {
 	return known && err == nil
 }
 
-// writers is the table of TestOutputFilesSurviveFailures: every command that writes a file.
+// writers lists every command that writes a file, for TestOutputFilesSurviveFailures.
 var writers = []writer{
 	{line: "vault get purchases/large --replace --out $out", server: "gate", replaces: true, exact: true},
 	{line: "vault get purchases --replace --out $dir", server: "gate", replaces: true, exact: true},
@@ -95,7 +97,7 @@ var writers = []writer{
 	followsGrant("fetch append $out $trust"),
 	followsGrant("fetch successor $out $successor $vault"),
 	followsGrant("token $out"),
-	followsGrant("fetch give-up --yes $out"), // the last, since it ends the grant
+	followsGrant("fetch give-up --yes $out"), // must be last, because it ends the grant
 	{line: watchAlice + " $bob", setup: watchAlice, server: "registry", replaces: true, preserves: keepsAnswer},
 	{line: benchFill + "70", setup: benchFill + "2", server: "registry", replaces: true, preserves: keepsLines}, // grows past a disk block
 	{line: "key new --out $out"},

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// writerFixture has what the writers need: a registry, gates and a connector, each behind a proxy.
+// writerFixture runs the servers that the writers need: a registry, gates and a connector, each behind a fault-injecting proxy.
 type writerFixture struct {
 	*deployment
 	alice   *person
@@ -32,13 +32,13 @@ type writerFixture struct {
 	proxies map[string]*faultproxy.Proxy // by writer.server
 }
 
-// The faults of a download, beside those of package faultproxy. The proxy passes the headers and half of the body.
+// Download faults, in addition to those of package faultproxy. In both, the proxy forwards the headers and half of the body.
 var (
 	brokenOff = faultproxy.Fault{Name: "broken off"}
-	shortened = faultproxy.Fault{Name: "shortened"} // with a Content-Length that fits
+	shortened = faultproxy.Fault{Name: "shortened"} // Content-Length matches the truncated body
 )
 
-// newWriterFixture starts the servers. The writers write in dir.
+// newWriterFixture starts the servers. dir becomes $dir.
 func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	f := &writerFixture{
 		deployment: newDeployment(t),
@@ -87,7 +87,7 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	return f
 }
 
-// replacedGrant returns the shop's file of a grant that another holder has renewed since.
+// replacedGrant returns the content of the shop's grant file, for a grant that a second holder has approved and then renewed.
 func (f *writerFixture) replacedGrant() string {
 	holder, _ := f.deployment.addHolder(f.gate)
 	link := f.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
@@ -101,7 +101,7 @@ func (f *writerFixture) replacedGrant() string {
 	return text + "\n"
 }
 
-// startServers starts a node, a gate and a connector with sockets for their operators.
+// startServers starts a node, a gate and a connector, each with an admin socket behind a proxy.
 func (f *writerFixture) startServers() {
 	sockets := testkit.SocketDir(f.t)
 	f.vars["sockets"] = sockets
@@ -150,7 +150,7 @@ func (f *writerFixture) proxy(name, network, address string) string {
 	return own
 }
 
-// withFaults wraps a server in the faults of the named proxy.
+// withFaults returns a handler that injects the named proxy's faults in front of server.
 func (f *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		switch fault, met := f.proxies[name].Take(r); {
@@ -178,8 +178,8 @@ func (f *writerFixture) withFaults(name string, server http.Handler) http.Handle
 	})
 }
 
-// expand returns the arguments of a command line. $fresh is a new path each time. $leaver is the wallet of a holder who
-// may close the passport.
+// expand splits a command line into arguments, and expands its variables. $fresh is a new path in each call. $leaver is the
+// wallet of a holder whose passport the command may close.
 func (f *writerFixture) expand(line string) (args []string) {
 	f.vars["fresh"] = f.alice.file(rand.Text())
 	if strings.Contains(line, "$newAccounts") {
@@ -195,7 +195,7 @@ func (f *writerFixture) expand(line string) (args []string) {
 	return args
 }
 
-// mustRun runs command lines with semicolons between them, and returns the output of the last.
+// mustRun runs semicolon-separated command lines, and returns the stdout of the last one.
 func (f *writerFixture) mustRun(lines string) (stdout string) {
 	f.t.Helper()
 	for line := range strings.SplitSeq(lines, ";") {

@@ -21,10 +21,10 @@ import (
 var (
 	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
 	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
-	sideFile   = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`) // lets the next run go on
+	sideFile   = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`) // state from which the next run resumes
 )
 
-// tree has the content of each file below $dir, by its path.
+// tree maps the path of each file under $dir to its content.
 type tree map[string]string
 
 func (f *writerFixture) readTree() tree {
@@ -49,22 +49,23 @@ func (f *writerFixture) writeTree(files tree) {
 	}
 }
 
-// writerTrial is a writer with the files and requests of its run without faults.
+// writerTrial tests one writer. It holds the files and requests of a fault-free run, for comparison.
 type writerTrial struct {
 	*writerFixture
 	row         writer
-	start, good tree // before and after
+	start, good tree // the files before and after the fault-free run
 	requests    []string
 }
 
-// newTrial runs a writer without a fault. If it never replaces a file, it then runs over its own result.
+// newTrial runs a writer once without faults. If the writer must never replace a file, newTrial runs it again on top of its own
+// output to check that.
 func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr := &writerTrial{writerFixture: f, row: row}
 	tr.prepare()
-	time.Sleep(time.Second) // so that a file with a time in it changes
+	time.Sleep(time.Second) // so that a file with a timestamp changes
 
 	f.proxies[row.server].Clear()
-	shared := filepath.Join(f.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
+	shared := filepath.Join(f.vars["dir"], ".new") // the temporary name of durable.WriteFile, which is safe only under a lock
 	f.check(os.WriteFile(shared, nil, 0o600))
 	code, output := f.try(row.line)
 	if os.Remove(shared) != nil {
@@ -90,7 +91,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 		}
 	case !row.replaces:
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })
-	case row.setup+row.initialContent == "": // each fault meets the result of an earlier run
+	case row.setup+row.initialContent == "": // start each faulty run from an earlier run's output
 		for path, content := range tr.good {
 			tr.start[path] = content
 			if row.exact {
@@ -101,7 +102,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	return tr
 }
 
-// prepare resets $dir to what the writer starts from.
+// prepare resets $dir to the writer's initial files.
 func (tr *writerTrial) prepare() {
 	tr.writeTree(nil)
 	if tr.row.initialContent != "" {
@@ -111,8 +112,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the holder for passport close. If the command has deleted the holder's files, it takes a
-// new one.
+// replaceLeaver resets $leaver, the holder that passport close acts on. If the command has deleted that holder's files, the next
+// run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return
@@ -125,7 +126,7 @@ func (tr *writerTrial) replaceLeaver() {
 	}
 }
 
-// withFault runs the writer while the request with an index meets a fault. It reports whether the writer got that far.
+// withFault runs the writer, and injects fault into the request at index. It reports whether the writer sent that request.
 func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	proxy := tr.proxies[tr.row.server]
 	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
@@ -135,7 +136,7 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	return hit
 }
 
-// run runs the writer on the files old, and checks the files that it leaves. begin starts the fault, and end stops it.
+// run resets $dir to old, runs the writer, and checks the resulting files. begin turns the fault on, and end turns it off.
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()
@@ -157,7 +158,7 @@ func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (c
 	return code
 }
 
-// problemWith says what is wrong with a file, or returns "".
+// problemWith describes what is wrong with the file at path after a run, or returns "" if nothing is.
 func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) string {
 	was, existed := old[path]
 	content, exists := now[path]
@@ -185,7 +186,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 	return ""
 }
 
-// isComplete compares a file with the one that the writer makes when nothing fails. Keys, signatures and times may differ.
+// isComplete reports whether content matches the file that the fault-free run wrote. Keys, signatures and timestamps may differ.
 func (tr *writerTrial) isComplete(path, content string) bool {
 	good := tr.good[path]
 	switch {
@@ -202,7 +203,8 @@ func (tr *writerTrial) isComplete(path, content string) bool {
 	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
 }
 
-// isWholeSheet draws a recovery sheet again from its words. Its length says little: the random words decide the QR code's size.
+// isWholeSheet reports whether a recovery sheet is complete, by rendering it again from its words. Comparing lengths would not
+// work, because the size of the QR code depends on the random words.
 func isWholeSheet(content string) bool {
 	parsed, err := sheet.Parse([]byte(content))
 	if err != nil {

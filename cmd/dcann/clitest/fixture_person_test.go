@@ -38,7 +38,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	return address, accreditation
 }
 
-// stoppableDevNode is devNode for a test that stops the node before its end.
+// stoppableDevNode is like devNode, but also returns a function that stops the node early.
 func stoppableDevNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string, stop func()) {
 	t.Helper()
 	data := t.TempDir()
@@ -93,12 +93,12 @@ func awaitFirstCheckpoint(t testing.TB, address string) {
 type person struct {
 	t               *testing.T
 	dir             string
-	env             []string // extra variables for each command
+	env             []string // extra environment variables for each command
 	registryProxy   *httptest.Server
 	postInterceptor atomic.Pointer[interceptor] // may be nil
 
-	stdin       string        // what each command reads
-	stdoutCopy  io.Writer     // also gets standard output, while a command runs; may be nil
+	stdin       string        // standard input of each command
+	stdoutCopy  io.Writer     // receives a live copy of standard output; may be nil
 	clockOffset time.Duration // added to the clock that commands see
 }
 
@@ -110,7 +110,7 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 		t.Fatal(err)
 	}
 
-	p := &person{t: t, dir: testkit.SocketDir(t)} // cluster init checks the paths of the admin sockets
+	p := &person{t: t, dir: testkit.SocketDir(t)} // a short path, because cluster init checks the admin sockets' paths
 	backend := httputil.NewSingleHostReverseProxy(to)
 	p.registryProxy = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if handle := p.postInterceptor.Load(); handle != nil && r.Method == http.MethodPost {
@@ -134,10 +134,9 @@ func (p *person) publicKey(name string) jws.Multikey {
 	return rogue.Must(wallet.ReadKey(p.file(name))).Public().Multikey()
 }
 
-// run runs a command and returns its exit code and its output.
 func (p *person) run(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	if isVirtual() {
-		time.Sleep(10 * time.Millisecond) // a command takes some time
+		time.Sleep(10 * time.Millisecond) // simulate the time that a command takes
 	}
 
 	var out, log bytes.Buffer
@@ -191,7 +190,6 @@ func (p *person) interceptPosts(handle interceptor) {
 	p.postInterceptor.Store(&handle)
 }
 
-// outboxes returns the paths of all outbox files.
 func (p *person) outboxes() []string {
 	p.t.Helper()
 	files, err := filepath.Glob(p.file("*.outbox"))
@@ -223,7 +221,7 @@ func lastLine(text string) string {
 type serverFixture struct {
 	*person
 	registry, vault, alice string
-	accreditation          string // the key's file
+	accreditation          string // the path of the accreditation key
 }
 
 func newServerFixture(t *testing.T) serverFixture {
@@ -263,7 +261,7 @@ func (p *person) writeFile(name, content string) (path string) {
 }
 
 func textOf(path string) string {
-	text, _ := os.ReadFile(path) // a missing file has none
+	text, _ := os.ReadFile(path) // a missing file yields ""
 	return string(text)
 }
 
@@ -274,8 +272,8 @@ func (p *person) secondDevice(d *deployment) *person {
 	return other
 }
 
-// retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
-// failures.
+// retryUntilSuccess repeats a command as long as it exits with ExitUnavailable, and returns its stdout. The test fails if the
+// command succeeds after fewer than atLeast such failures.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {

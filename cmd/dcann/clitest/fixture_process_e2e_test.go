@@ -27,13 +27,13 @@ type nodeProcess struct {
 	client *client.Client
 }
 
-// startNode runs a node on data and waits until it answers.
+// startNode starts a node on the data directory, and waits until it is ready.
 func startNode(t *testing.T, data string, flags ...string) *nodeProcess {
 	t.Helper()
 	return startNodeWith(t, []string{"dcann"}, data, flags...)
 }
 
-// startNodeWith runs a node with another program, which must run dcann with the arguments that are appended.
+// startNodeWith starts a node through launcher, a command that must run dcann with the arguments appended to it.
 func startNodeWith(t *testing.T, launcher []string, data string, flags ...string) *nodeProcess {
 	t.Helper()
 	p := &nodeProcess{t: t}
@@ -41,7 +41,7 @@ func startNodeWith(t *testing.T, launcher []string, data string, flags ...string
 	return p
 }
 
-// start runs a node that logs to stderr if that is not nil, and waits until it answers.
+// start starts the node, and waits until it is ready. If stderr is not nil, it receives the server log.
 func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
@@ -79,8 +79,8 @@ type acknowledged struct {
 	seq uint64
 }
 
-// writePassport creates a passport and changes it some times. It calls each for every acknowledged operation, and
-// stops at the first error.
+// writePassport creates a passport, and then updates it the given number of times. It passes every acknowledged operation to
+// each, and stops at the first error.
 func writePassport(ctx context.Context, c *client.Client, changes int, each func(acknowledged)) error {
 	key := testkit.Key()
 	content := registry.Content{Act: registry.Create, Country: "xz"}
@@ -102,7 +102,7 @@ func writePassport(ctx context.Context, c *client.Client, changes int, each func
 	return nil
 }
 
-// expectOperations expects every acknowledged operation in the node's history of its record.
+// expectOperations checks that every acknowledged operation is in its record's history on the node.
 func (p *nodeProcess) expectOperations(acks []acknowledged) {
 	p.t.Helper()
 	seen := map[registry.ID]map[registry.OpID]uint64{}

@@ -21,7 +21,7 @@ import (
 
 func (p *person) action(args ...string) action { return action{user: p, args: args} }
 
-// verifiedBy sets the check of whether the action has taken effect.
+// verifiedBy sets the function that reports whether the action has taken effect.
 func (a action) verifiedBy(holds func() bool) action {
 	return a.verifiedByOutput(func(_, _ string) bool { return holds() })
 }
@@ -32,13 +32,13 @@ func (a action) verifiedByOutput(holds func(stdout, stderr string) bool) action 
 	return a
 }
 
-// orAlreadyDone allows a retry to fail with this text, if the first attempt has taken effect.
+// orAlreadyDone allows a retry to fail with the given text, because the first attempt may have taken effect.
 func (a action) orAlreadyDone(already string) action {
 	a.alreadyDoneText = already
 	return a
 }
 
-// grantingAction must add exactly one live grant, and print its name.
+// grantingAction returns an action that must add exactly one live grant, and print its ID.
 func (c *customer) grantingAction(args ...string) action {
 	before := c.liveGrants(c.fixture.first)
 	return c.action(append(args, "--yes", "-o", "json")...).verifiedByOutput(func(stdout, _ string) bool {
@@ -61,7 +61,7 @@ func readGrantsAction(args ...string) func(*proxyFixture) action {
 	}
 }
 
-// zipHas reports whether a ZIP file has each text in one of its files.
+// zipHas reports whether each of texts occurs in some entry of the ZIP file at path.
 func zipHas(path string, texts ...string) bool {
 	archive, err := zip.OpenReader(path)
 	if err != nil {
@@ -71,7 +71,7 @@ func zipHas(path string, texts ...string) bool {
 	var all strings.Builder
 	for _, f := range archive.File {
 		if content, err := f.Open(); err == nil {
-			_, _ = io.Copy(&all, content) // what is cut off lacks its text
+			_, _ = io.Copy(&all, content) // a truncated entry fails the text check below
 		}
 	}
 	return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(all.String(), text) })
@@ -232,7 +232,7 @@ var holderActions = actionTable{
 	},
 }
 
-// addUndepositedGrant writes a grant to the wallet that the vault does not have, and returns its name.
+// addUndepositedGrant adds a grant to the wallet without depositing it at the vault, and returns its ID.
 func (c *customer) addUndepositedGrant() string {
 	r, err := grant.ParseLink(c.fixture.requestLink())
 	c.fixture.check(err)
@@ -244,7 +244,7 @@ func (c *customer) addUndepositedGrant() string {
 	return string(g.Name)
 }
 
-// fetchAction prepares a command of the shop that reads under a grant.
+// fetchAction prepares a dcann fetch subcommand, which the shop runs with a new grant.
 func fetchAction(what string, args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action {
 		_, file := f.anyCustomer().grantToShop()
@@ -310,7 +310,7 @@ func (c *club) acceptArgs() []string {
 }
 
 var coalitionActions = actionTable{
-	"bench members": func(f *proxyFixture) action { // each run makes up new people, so a failed one may leave a member too
+	"bench members": func(f *proxyFixture) action { // each run creates new people, so a failed run may add a member too
 		club := f.coalition()
 		before := f.countMembers()
 		a := f.orgAdmin.action("bench", "members", club.id, "--provider", f.second.id, "-n", "1").
@@ -358,7 +358,7 @@ func (f *proxyFixture) runAsProvider(args ...string) string {
 	return f.orgAdmin.mustRun(f.first.adminArgs(args...)...)
 }
 
-// idempotentProviderAction prepares a provider's command that changes nothing, or the same each time.
+// idempotentProviderAction prepares a provider's command that is read-only or idempotent.
 func idempotentProviderAction(args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action {
 		f.anyCustomer()
@@ -401,7 +401,7 @@ var providerActions = actionTable{
 		f.runAsProvider("block", c.id)
 		return f.providerAction("unblock", c.id).verifiedBy(func() bool { return c.account().Status == "active" })
 	},
-	"gate invite": func(f *proxyFixture) action { // nobody has the code of an invitation whose answer was lost
+	"gate invite": func(f *proxyFixture) action { // if a response is lost, its invitation exists but nobody has the code
 		return f.providerAction("invite").verifiedByOutput(func(code, stderr string) bool {
 			_, id, _ := strings.Cut(stderr, "its id is ")
 			return code != "" && id != "" && strings.Contains(f.runAsProvider("invitation", "list"), id)

@@ -7,10 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// These two actions (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any fault at a
-// gate. Their output must then warn of what the gate has not confirmed.
+// The two actions in this file (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any
+// fault at a gate. Their output must then warn about the steps that the gate has not confirmed.
 
-// removeStrandAction must remove the strand and end its grant, at the latest with the next command.
+// removeStrandAction prepares a strand remove. The command must remove the strand, and its grant must end no later than the next
+// command.
 func removeStrandAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	name, _ := c.grantToShop()
@@ -25,7 +26,8 @@ func removeStrandAction(f *proxyFixture) action {
 	return a
 }
 
-// recoverWalletAction must list the holder's grant on the new device, and lock the old device's key out of the gate.
+// recoverWalletAction prepares a wallet recover. The command must list the holder's grant on the new device, and the gate must
+// then reject the old device's key.
 func recoverWalletAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	device := newPerson(f.t, f.address)

@@ -36,13 +36,13 @@ type proxyFixture struct {
 	front          frontend
 	third          *proxiedGate // see gateWithUpstream
 	storage        *storage
-	trust, sockets string // a file and a directory
+	trust, sockets string // the trust file, and the directory of the admin sockets
 	attestor       registry.ID
 	club           *club
 	telecomID      string
 	sharedCustomer *customer
-	names          int // calls of uniqueName
-	uses           int // calls of anyCustomer
+	names          int // number of calls to uniqueName
+	uses           int // number of calls to anyCustomer
 }
 
 type proxiedGate struct {
@@ -53,7 +53,7 @@ type proxiedGate struct {
 // A frontend serves a gate behind the proxy, and returns its address.
 type frontend func(p *faultproxy.Proxy, gate http.Handler) (address string)
 
-// newProxyFixture starts the gates. front may be nil.
+// newProxyFixture starts the deployment and its two gates. If front is nil, a plain HTTP server is used.
 func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 	sockets := testkit.SocketDir(t)
 
@@ -73,7 +73,7 @@ func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 	return f
 }
 
-// gateWithUpstream starts a gate in front of f.storage on first use.
+// gateWithUpstream returns a third gate, whose upstream is f.storage. It starts both on first use.
 func (f *proxyFixture) gateWithUpstream() *proxiedGate {
 	if f.third == nil {
 		f.storage = newStorage(f.t)
@@ -124,25 +124,24 @@ func (f *proxyFixture) serve(args ...string) {
 	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(server.Addresses)) })
 }
 
-// uniqueName returns a word that no other call returns.
 func (f *proxyFixture) uniqueName() string {
 	f.names++
 	return fmt.Sprintf("n%05d", f.names)
 }
 
-// tempFile returns the path of a new file with this text.
+// tempFile writes text to a new file, and returns its path.
 func (f *proxyFixture) tempFile(text string) string {
 	path := f.orgAdmin.file(f.uniqueName())
 	writeText(f.t, path, text)
 	return path
 }
 
-// adminArgs returns a provider's command line.
+// adminArgs returns the arguments of a dcann gate subcommand that uses this gate's admin socket.
 func (g *proxiedGate) adminArgs(args ...string) []string {
 	return slices.Concat([]string{"gate"}, args, []string{"--admin", g.admin})
 }
 
-// club is a coalition with a table, and a wallet's host that lists its offer.
+// club is a coalition that has published a comparison table, plus a wallet host that lists its offer.
 type club struct{ id, offer, offers, host string }
 
 // coalition starts the coalition and the wallet host on first use.
@@ -196,7 +195,7 @@ func (f *proxyFixture) countMembers() (n int) {
 	return n
 }
 
-// telecom starts an attestor with the demo's login on first use, and returns its identifier.
+// telecom returns the identifier of an attestor that uses dcann demo login as its identity provider. It starts both on first use.
 func (f *proxyFixture) telecom() string {
 	if f.telecomID != "" {
 		return f.telecomID
@@ -224,7 +223,7 @@ func (f *proxyFixture) telecom() string {
 	return f.telecomID
 }
 
-// loginBrowser logs in at each address that is written to it.
+// loginBrowser is an io.Writer that acts as a browser: it opens each URL written to it, and logs in there.
 type loginBrowser struct {
 	t       *testing.T
 	account string
@@ -306,7 +305,7 @@ func (c *customer) holdings(g *proxiedGate) vault.Holder {
 	return held
 }
 
-// place returns the zero Place if the customer has none for the strand.
+// folder returns the customer's folder for a strand, or the zero vault.Place if there is none.
 func (c *customer) place(g *proxiedGate, strand string) vault.Place {
 	for _, p := range c.holdings(g).Places {
 		if p.ID == strand {
@@ -316,7 +315,7 @@ func (c *customer) place(g *proxiedGate, strand string) vault.Place {
 	return vault.Place{}
 }
 
-// files returns the contents of a strand by their names.
+// files returns the content of each file in a strand, by file name.
 func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 	contents := map[string]string{}
 	path := c.place(g, strand).Path
@@ -336,7 +335,7 @@ func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 
 func (c *customer) content(name string) string { return c.files(c.fixture.first, "purchases")[name] }
 
-// liveGrants returns the names of the customer's live grants.
+// liveGrants returns the IDs of the customer's live grants.
 func (c *customer) liveGrants(g *proxiedGate) (names []string) {
 	for _, held := range c.holdings(g).Grants {
 		if held.Status == vault.Live {
@@ -353,7 +352,7 @@ func (c *customer) account() (a gate.Customer) {
 	return a
 }
 
-// grantToShop lets the shop read and append. It returns the grant's name, and the shop's file of it.
+// grantToShop grants the shop read and append access. It returns the grant ID, and the path of the shop's grant file.
 func (c *customer) grantToShop(shapes ...string) (name, file string) {
 	link := c.fixture.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 		a.Actions = append(a.Actions, grant.Append)

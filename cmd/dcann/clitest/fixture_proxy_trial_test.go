@@ -18,17 +18,18 @@ import (
 type action struct {
 	user *person
 	args []string
-	// tookEffect asks the gate whether the action is done. It is nil for a command that only reads: that must print what it
-	// prints without a fault.
+	// tookEffect queries the gate, and reports whether the action is done. It is nil for a read-only command, which must instead
+	// print the same output as without a fault.
 	tookEffect func(stdout, stderr string) bool
-	// alreadyDoneText is in the refusal that a repeat gets if the first try has taken effect. If it is empty, a repeat must succeed.
+	// alreadyDoneText is part of the error that a retry prints if the first attempt took effect. If it is empty, a retry must
+	// succeed.
 	alreadyDoneText string
-	needsNoGate     bool      // it must succeed despite any fault
-	retriesLong     bool      // it retries for minutes, which is costly, so no fault lasts
-	browser         io.Writer // gets standard output while the command runs; may be nil
+	needsNoGate     bool      // the command must succeed despite any fault
+	retriesLong     bool      // the command retries for minutes, so faults are injected only once
+	browser         io.Writer // receives a live copy of standard output; may be nil
 }
 
-// actionTable has, for each command, a function that prepares an action. A comma in a key begins the name of a variant.
+// actionTable maps each command to a function that prepares its action. A key is a command, or "command, variant".
 type actionTable map[string]func(*proxyFixture) action
 
 func isWrite(request string) bool {
@@ -40,11 +41,11 @@ type actionTrial struct {
 	action
 	fixture  *proxyFixture
 	name     string
-	baseline outcome  // of a try without a fault
-	failed   []string // the tries since the action was prepared, while it awaits a repeat
+	baseline outcome  // the outcome without a fault
+	failed   []string // the failed attempts so far; nil unless a retry is due
 }
 
-// reset prepares the action anew, unless it only reads.
+// reset prepares the action again, unless it is read-only.
 func (tr *actionTrial) reset(prepare func(*proxyFixture) action) {
 	if tr.tookEffect != nil {
 		tr.action = prepare(tr.fixture)
@@ -59,7 +60,7 @@ func (tr *actionTrial) done(got outcome) bool {
 	return tr.tookEffect(got.stdout, got.stderr)
 }
 
-// validate fails the test unless an attempt has truly succeeded, or has exited as unavailable because of a fault.
+// validate fails the test unless the attempt really succeeded, or exited with ExitUnavailable because of an injected fault.
 func (tr *actionTrial) validate(got outcome) {
 	already := tr.failed != nil && tr.alreadyDoneText != "" && strings.Contains(got.stderr, tr.alreadyDoneText)
 	tries := append(tr.failed, got.String())
@@ -72,7 +73,7 @@ func (tr *actionTrial) validate(got outcome) {
 	case got.code != program.ExitOK && !already:
 		wrong = "the wrong exit code"
 
-	// A success is false if it had no effect, or if the command's only request met the fault.
+	// The command must not report success if it had no effect, or if the fault hit its only request.
 	case !tr.done(got) || got.hit && len(got.requests) == 1 && !tr.needsNoGate:
 		wrong = "a false success"
 	}
@@ -82,7 +83,7 @@ func (tr *actionTrial) validate(got outcome) {
 	}
 }
 
-// finish repeats an action that has failed, without a fault.
+// finish retries the action without a fault if its last attempt failed.
 func (tr *actionTrial) finish() {
 	if tr.failed != nil {
 		tr.validate(tr.fixture.try(tr.action, faultproxy.Rule{}))
@@ -94,7 +95,7 @@ type outcome struct {
 	code           int
 	stdout, stderr string
 	requests       []string
-	sites          []callSite // of the requests
+	sites          []callSite // the call site of each request
 	rule           faultproxy.Rule
 	hit            bool // the fault was injected
 }
@@ -104,13 +105,13 @@ func (o outcome) String() string {
 		o.hit, o.code, len(o.requests))
 }
 
-// A callSite is the stack that sends a request. It identifies the request in a repeat, which may skip earlier ones.
+// A callSite is the call stack that sent a request. It identifies the same request in a retry, which may skip earlier requests.
 type callSite [64]uintptr
 
-// try runs an action once, while the proxy follows rule.
+// try runs an action once, with rule set on the proxy.
 func (f *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return f.tryAt(a, rule, nil) }
 
-// tryAt applies the rule only to the requests from one site, unless that is nil.
+// tryAt is like try. If only is not nil, it applies rule only to the requests from that call site.
 func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) outcome {
 	var mu sync.Mutex
 	var site callSite
@@ -137,7 +138,7 @@ func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 	return got
 }
 
-// currentSite leaves out the frames of the test, which differ between tries.
+// currentSite returns the current call stack without the test's own frames, which differ between attempts.
 func currentSite() (site callSite) {
 	n := runtime.Callers(0, site[:])
 	for i, pc := range site[:n] {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// realCountry is the registry of fr, with settings that were written by hand.
+// realCountry is a registry for the real country code fr, set up from config files and not in development mode.
 type realCountry struct {
 	*person
 	address string
@@ -22,9 +22,9 @@ type realCountry struct {
 // configuredServer is a server that a test can start and stop.
 type configuredServer struct {
 	country               *realCountry
-	words                 string // its command
+	words                 string // the subcommand that runs it
 	config, data, backups string
-	needsOthers           bool              // it does not become ready here, for lack of an accreditation or an identity provider
+	needsOthers           bool              // it never becomes ready in these tests, for lack of an accreditation or an identity provider
 	running               backgroundCommand // nil while it is stopped
 }
 
@@ -57,7 +57,7 @@ func (c *realCountry) configure(name, words string, settings ...string) *configu
 	return s
 }
 
-// server writes the settings of a server of this kind, and registers its organisation.
+// server writes the config file for the named kind of server, and registers its organisation if it needs one.
 func (c *realCountry) server(name string) *configuredServer {
 	listens := "http: " + freeAddress(c.t)
 	ofOrganisation := func(setting, id string, settings ...string) *configuredServer {
@@ -100,7 +100,7 @@ func (c *realCountry) server(name string) *configuredServer {
 	return nil
 }
 
-// expectNotReady expects that the node's /readyz fails with this text.
+// expectNotReady checks that the node's /readyz fails with an error that contains text.
 func (c *realCountry) expectNotReady(text string) {
 	c.t.Helper()
 	if err := getWithToken("http://"+c.address+"/readyz", ""); !strings.Contains(fmt.Sprint(err), text) {
@@ -117,7 +117,8 @@ func (s *configuredServer) launch(flags ...string) {
 	s.running = startCommand(s.country.t, nil, append([]string{s.words, "--config", s.config}, flags...)...)
 }
 
-// start starts the server unless it runs, and waits until it is ready, or else has its database.
+// start starts the server unless it is running, and waits until it is ready. If needsOthers is set, it waits only until the
+// database file exists.
 func (s *configuredServer) start(flags ...string) {
 	t := s.country.t
 	t.Helper()

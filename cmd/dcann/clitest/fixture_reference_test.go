@@ -16,7 +16,7 @@ import (
 
 var updateReference = flag.Bool("update-reference", false, "write the generated files anew instead of comparing them")
 
-// documentedCommands returns the commands that have help of their own, each before those below it.
+// documentedCommands returns the commands that have their own help page, each before its subcommands.
 func documentedCommands() (list []*cobra.Command) {
 	var add func(c *cobra.Command)
 	add = func(c *cobra.Command) {
@@ -48,10 +48,10 @@ func checkGenerated(t *testing.T, file, want string) {
 	}
 }
 
-// exampleCall finds a call of dcann in an example, up to where a shell ends it or a remark begins.
+// exampleCall matches a dcann command in a help example, up to the next shell operator, line end or comment.
 var exampleCall = regexp.MustCompile(`(?m)(?:^|[ (])dcann ((?:[^ \n|&;)>]| [^ \n|&;)>])+)`)
 
-// checkCalls checks that the calls of dcann in the shell lines of a help name commands and flags that exist.
+// checkCalls checks that every dcann command in the shell examples of a help text uses only subcommands and flags that exist.
 func checkCalls(t *testing.T, root *cobra.Command, where, lines string) {
 	t.Helper()
 	continued := regexp.MustCompile(` \\\n +`)

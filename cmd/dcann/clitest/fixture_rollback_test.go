@@ -39,8 +39,9 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	return snapshot, restore
 }
 
-// expectExport exports the vault to copy.zip, and expects an exit code. want is the content of purchases/2026.json in
-// copy.zip. beside is its content in each extra archive that the command must have written; these are then removed.
+// expectExport exports the vault to copy.zip, and checks the exit code. want is the expected content of purchases/2026.json in
+// copy.zip. beside is that file's expected content in each extra archive that the command must write. expectExport then removes
+// the extra archives.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"
@@ -80,7 +81,7 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 			dropEachResponseOnce()(w, r, backend)
 			return
 		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants): // after the swap, write to the old vault
-			place, err := late.Place(t.Context(), "purchases", "") // ends the freeze, as an earlier wallet does
+			place, err := late.Place(t.Context(), "purchases", "") // unfreezes the folder, as an older wallet does
 			upload := vault.Upload{Body: strings.NewReader("late"), Size: 4}
 			d.check(errors.Join(err, late.Put(t.Context(), place.Path, "late", upload)))
 		}

@@ -65,7 +65,7 @@ func findRoutes(t *testing.T) (routes []string) {
 	return slices.Compact(routes)
 }
 
-// sourceConstants has the definitions of constants by "package.Name".
+// sourceConstants maps "package.Name" to the expression that defines that constant.
 type sourceConstants map[string]ast.Expr
 
 func constantsOf(files []*ast.File) sourceConstants {
@@ -88,11 +88,11 @@ func constantsOf(files []*ast.File) sourceConstants {
 	return constants
 }
 
-// evaluate returns the value of a string expression in a package. A variable, such as a base path, counts as empty.
+// evaluate returns the value of a string expression in package pkg. A variable, such as a base path, evaluates to "".
 func (c sourceConstants) evaluate(pkg string, node ast.Node) string {
 	switch e := node.(type) {
 	case *ast.BasicLit:
-		text, _ := strconv.Unquote(e.Value) // a number is no part of a path
+		text, _ := strconv.Unquote(e.Value) // a numeric literal yields ""
 		return text
 	case *ast.Ident:
 		return c.evaluate(pkg, c[pkg+"."+e.Name])

@@ -28,10 +28,10 @@ import (
 )
 
 var scriptEnv = map[string]string{
-	"DCANN_PROOF_WAIT": "0", // proof.txtar has the proofs
+	"DCANN_PROOF_WAIT": "0", // proofs are tested in proof.txtar
 	"DCANN_HTTP":       "127.0.0.1:0",
 	"DCANN_MIN_FREE":   "1048576",
-	"DCANN_REGISTRY":   "http://127.0.0.1:1", // nothing listens there: scripts name theirs
+	"DCANN_REGISTRY":   "http://127.0.0.1:1", // a closed port; each script sets its own registry
 }
 
 // An executor runs a program for a script. Calling show copies the program's output to the script's stdout and stderr.
@@ -45,18 +45,18 @@ type executor func(ts *testscript.TestScript, args []string) (code int, show fun
 //	field VAR NAME          set VAR to a member of the JSON object that the last command printed
 //	exit CODE PROGRAM …     run a program and expect its exit code
 //	eventually PROGRAM …    run a program until it succeeds
-//	get STATUS PATH [TYPE]  GET from the registry, expect an HTTP status; the answer is the output
-//	shows PATH TEXT         repeat a GET until the answer holds TEXT, such as a write at another node
-//	admin STATUS METHOD SOCKET PATH   like get, with any method, from an operator's socket
+//	get STATUS PATH [TYPE]  GET from the registry, expect an HTTP status, and print the body
+//	shows PATH TEXT         repeat a GET until the response contains TEXT, for example after a write at another node
+//	admin STATUS METHOD SOCKET PATH   like get, but with any method, on an admin socket
 //	addresses VAR …         set each VAR to an address of this machine that nobody listens on
 //	ports VAR …             set each VAR to a port of 127.0.0.1 that nobody listens on, for localhost:PORT
-//	absent DIR TEXT         expect that no file under DIR holds TEXT
-//	certificate DIR         write a certificate for 127.0.0.1 (cert.pem, key.pem) and its authority's (ca.pem)
+//	absent DIR TEXT         expect that no file under DIR contains TEXT
+//	certificate DIR         write a certificate for 127.0.0.1 (cert.pem, key.pem) and its CA's certificate (ca.pem)
 //	mode OCTAL FILE …       expect the permissions of files
-//	count N PATTERN         expect that so many files match
+//	count N PATTERN         expect that N files match
 //	expand FILE …           replace the variables in files with their values
 //	replace REGEXP TEXT FILE …   edit files
-//	join FILE FROM …        write a file with the content of others
+//	join FILE FROM …        concatenate the FROM files into FILE
 //	copy DIR NEW            copy a directory
 func scriptParams(file string, execute executor) testscript.Params {
 	return testscript.Params{
@@ -79,7 +79,7 @@ func scriptParams(file string, execute executor) testscript.Params {
 	}
 }
 
-// requireUsage fails the script if a command is negated, or its arguments are not ok.
+// requireUsage fails the script with a usage message if the command is negated or ok is false.
 func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 	if neg || !ok {
 		ts.Fatalf("usage: %s", usage)
@@ -138,7 +138,7 @@ func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []s
 	var show func()
 	err := testkit.Poll(context.Background(), waitTimeout, testkit.Condition("exit code 0", func() bool {
 		if code, show = execute(ts, args); code != 0 {
-			time.Sleep(200 * time.Millisecond) // a command costs more than the usual poll
+			time.Sleep(200 * time.Millisecond) // poll less often, because running a command is expensive
 		}
 		return code == 0
 	}))
@@ -178,7 +178,7 @@ func scriptAdmin(ts *testscript.TestScript, neg bool, args []string) {
 	scriptAsk(ts, adminClient(ts.MkAbs(args[2])), req, args[0])
 }
 
-// scriptAsk sends a request, expects the status want, and prints the body.
+// scriptAsk sends a request, checks that the response status is want, and prints the body.
 func scriptAsk(ts *testscript.TestScript, c *http.Client, req *http.Request, want string) {
 	res, err := c.Do(req)
 	ts.Check(err)
@@ -244,7 +244,7 @@ func scriptPorts(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// adminClient returns a client for the operator's socket of a node.
+// adminClient returns a client for a node's admin socket.
 func adminClient(socket string) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -263,7 +263,7 @@ func scriptAddress(ts *testscript.TestScript, host string) string {
 	return address
 }
 
-// expandGlobs replaces each pattern that files match with their paths.
+// expandGlobs replaces each glob pattern in args with the matching paths. It keeps a pattern that matches nothing.
 func expandGlobs(ts *testscript.TestScript, args []string) (all []string) {
 	for _, arg := range args {
 		files := []string{arg}

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file has the rows of program_secrets_test.go for keys that a record lists.
+// This file has the cases of program_secrets_test.go for the keys of passports and organisations.
 
 func leakRotationKey(t *testing.T) leak {
 	address, _ := devNode(t)
@@ -60,7 +60,8 @@ func leakDeviceKeys(t *testing.T) leak {
 	granted := d.approve(phone)
 	d.expectShopReads(granted, "shoes")
 
-	// The wallet would notice the recovery by itself. Repeat its request instead, so that the gate decides.
+	// The wallet would detect the recovery before it contacts the gate. Capture its request and replay that, to test the gate's
+	// check.
 	var read *http.Request
 	v.intercept(func(w http.ResponseWriter, r *http.Request, gate http.Handler) {
 		if strings.HasSuffix(r.URL.Path, "/2026.json") {
@@ -84,7 +85,8 @@ func leakDeviceKeys(t *testing.T) leak {
 	}
 }
 
-// reportStolen replaces an organisation's sign key with the one in the file "next", and waits until all caches have expired.
+// reportStolen reports an organisation's signing key as stolen, replaces it with a new key in the file "next", and waits until
+// all caches have expired.
 func (d *deployment) reportStolen(name string, id registry.ID) {
 	d.orgAdmin.runLine("key new --out ./next")
 	d.orgAdmin.mustRun("org", "update", "--yes", "--key", d.orgAdmin.file(name), "--stolen", "sign-1", "--sign-key", d.orgAdmin.file("next"),

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// This file has the rows of program_secrets_test.go for registries, witnesses and the root zone.
+// This file has the cases of program_secrets_test.go for registries, witnesses and the root zone.
 
-// soleOperator runs a registry of one node, whose files are in the operator's directory.
+// soleOperator is the operator of a single-node registry. The node's files are in the operator's directory.
 type soleOperator struct {
 	*person
 	address, admin string
@@ -42,7 +42,7 @@ func (o *soleOperator) changePolicy(flags string) {
 	rogue.Must(0, os.Remove(o.file("next.jwt")))
 }
 
-// logKey returns a checkpoint key as a trust file has it.
+// logKey returns the checkpoint key in file, in the format of a trust file.
 func (o *soleOperator) logKey(file string) string {
 	return strings.Fields(o.runLine("trust --key ./%s --origin registry.example/xa", file))[1]
 }
@@ -54,7 +54,8 @@ func (o *soleOperator) saveProof(name string) {
 	o.writeFile(name+".trust.txt", textOf(o.file("trust.txt")))
 }
 
-// leakOfSigner completes the leak of a key that signs proofs. A saved proof must outlive the remedy, with its own trust file.
+// leakOfSigner builds the leak for a checkpoint key or a witness key. After the remedy, a proof saved earlier must still verify
+// with the trust file that was saved with it.
 func (o *soleOperator) leakOfSigner(kind string, remedy func()) leak {
 	o.saveProof("old")
 	return leak{
@@ -156,7 +157,7 @@ func leakAdminToken(t *testing.T) leak {
 	}
 }
 
-// leakNodeKey opens only the nodes' connections, which is where a certificate is checked.
+// leakNodeKey starts only the peer transport and no full nodes, because that is where certificates are checked.
 func leakNodeKey(t *testing.T) leak {
 	p := newPerson(t, "http://127.0.0.1:1")
 	p.runLine("cluster init --dir ./D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
@@ -187,7 +188,7 @@ func leakNodeKey(t *testing.T) leak {
 	}
 	return leak{
 		useOld: func() error {
-			p.writeFile("ca.pem", oldAuthority+textOf(p.file("D/n1/ca.pem"))) // so that only n1 can object
+			p.writeFile("ca.pem", oldAuthority+textOf(p.file("D/n1/ca.pem"))) // trust both CAs, so that only n1 can reject
 			return connect("")
 		},
 		remedy: func() {
@@ -201,7 +202,7 @@ func leakNodeKey(t *testing.T) leak {
 	}
 }
 
-// threeMembers is a root zone in which two of Anna, Ben and Cleo decide.
+// threeMembers is a root zone whose board is Anna, Ben and Cleo, with a threshold of two signatures.
 type threeMembers struct {
 	*person
 	proposals int
@@ -217,7 +218,7 @@ func newThreeMembers(t *testing.T) *threeMembers {
 	return &threeMembers{person: p}
 }
 
-// decide publishes a proposal that Anna and one more member sign, and has a client verify the zone.
+// decide proposes change, signs it with Anna's key and memberKey, publishes it, and then verifies the zone as a client.
 func (b *threeMembers) decide(change, memberKey, onlineKey string) error {
 	b.proposals++
 	proposal := fmt.Sprintf("./%d.json", b.proposals)
@@ -249,7 +250,7 @@ func leakOnlineKey(t *testing.T) leak {
 	oldTimestamp := textOf(b.file("zone/timestamp.json"))
 
 	return leak{
-		useOld: func() error { // a mirror shows a new client the timestamp that the old key has signed
+		useOld: func() error { // a mirror serves a new client a timestamp signed with the old key
 			client := newPerson(t, "http://127.0.0.1:1")
 			rogue.Must(0, os.CopyFS(client.file("mirror"), os.DirFS(b.file("zone"))))
 			client.writeFile("mirror/timestamp.json", oldTimestamp)

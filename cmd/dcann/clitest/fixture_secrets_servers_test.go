@@ -28,9 +28,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file has the rows of program_secrets_test.go for gates and connectors.
+// This file has the cases of program_secrets_test.go for gates and connectors.
 
-// getWithToken returns an error unless the answer has the status 200.
+// getWithToken sends a GET request with a bearer token, and returns an error unless the status is 200.
 func getWithToken(address, token string) error {
 	r := rogue.Must(http.NewRequest(http.MethodGet, address, nil))
 	r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(token))
@@ -58,13 +58,13 @@ func leakTokenSecret(t *testing.T) leak {
 		remedy:  func() { f.expectGate(program.ExitOK, "replaced", "rotate-secret") },
 		refusal: "401.*has replaced its secret",
 		useNew: func() error {
-			_, err := alice.readFile(alice.Session, "a.txt") // her session still has the old token
+			_, err := alice.readFile(alice.Session, "a.txt") // the session still holds the old token
 			return err
 		},
 	}
 }
 
-// leakInvitation copies a file with two codes, since the first use spends one.
+// leakInvitation leaks two invitation codes, because the check before the remedy uses one up.
 func leakInvitation(t *testing.T) leak {
 	p := goLive(t)
 	listAccounts(p.person, p.storage, 2)
@@ -114,7 +114,7 @@ func leakBackupKey(t *testing.T) leak {
 	}
 }
 
-// runningConnector is dcann connector with the settings of connector init, in the directory c of the deployment's orgAdmin.
+// runningConnector is a running dcann connector, configured by connector init in the subdirectory c of orgAdmin's directory.
 type runningConnector struct {
 	*deployment
 	issuer, api, admin string
@@ -132,7 +132,7 @@ const connectorCallback = "http://localhost:3000/callback"
 
 func startConnector(t *testing.T) *runningConnector { return newDeployment(t).startConnector("") }
 
-// startConnector gives the flags to connector init.
+// startConnector runs connector init with the extra flags, accredits the company, and starts the connector.
 func (d *deployment) startConnector(flags string) *runningConnector {
 	t := d.t
 	short := testkit.SocketDir(t)
@@ -141,7 +141,7 @@ func (d *deployment) startConnector(flags string) *runningConnector {
 	c := &runningConnector{deployment: d, api: freeAddress(t), deliveries: make(chan delivery, 10),
 		issuer: "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1), admin: "unix:" + short + "/s"}
 	application := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // the signature does not fit a part
+		body, _ := io.ReadAll(r.Body) // a partial body fails the signature check
 		c.deliveries <- delivery{r.Header, body}
 	}))
 	t.Cleanup(application.Close)
@@ -166,14 +166,14 @@ func (c *runningConnector) changeSecret(file, secret string) {
 	c.restart()
 }
 
-// signInNewCustomer takes a new passport through a login, and returns its ID token.
+// signInNewCustomer creates a passport, and signs it in through the connector.
 func (c *runningConnector) signInNewCustomer() (customer *person, id, idToken string) {
 	customer = newPerson(c.t, c.address)
 	id = customer.runLine("wallet init --sheet ./sheet")
 	return customer, id, c.signIn(customer, "openid")
 }
 
-// signIn takes a customer through a login, and returns her ID token.
+// signIn signs a customer in through the connector, and returns the ID token.
 func (c *runningConnector) signIn(customer *person, scopes ...string) string {
 	application := oauth2.Config{ClientID: "app", ClientSecret: c.secret("app.secret"), RedirectURL: connectorCallback,
 		Scopes: scopes, Endpoint: oauth2.Endpoint{AuthURL: c.issuer + "/authorize", TokenURL: c.issuer + "/token"}}
@@ -198,7 +198,7 @@ func (c *runningConnector) signIn(customer *person, scopes ...string) string {
 	return tokens.Extra("id_token").(string)
 }
 
-// verifyIDToken does what an application does after its restart.
+// verifyIDToken verifies token against freshly fetched keys, as an application does after a restart.
 func (c *runningConnector) verifyIDToken(ctx context.Context, token string) error {
 	provider, err := oidc.NewProvider(ctx, c.issuer)
 	c.check(err)
@@ -237,7 +237,7 @@ func leakApplicationSecret(t *testing.T) leak {
 func leakWebhookSecret(t *testing.T) leak {
 	c := startConnector(t)
 
-	// A customer who closes her passport is signed out, which is an event.
+	// Deactivating a passport signs the customer out, which triggers a webhook.
 	nextDelivery := func() (d delivery) {
 		customer, id, _ := c.signInNewCustomer()
 		customer.runLine("passport deactivate --yes %s", id)
@@ -246,7 +246,7 @@ func leakWebhookSecret(t *testing.T) leak {
 		case <-time.After(waitTimeout):
 			t.Fatal("no webhook has arrived")
 		}
-		synctest.Wait() // until the connector has noted the delivery
+		synctest.Wait() // wait until the connector has recorded the delivery
 		return d
 	}
 	verify := func(d delivery) error {

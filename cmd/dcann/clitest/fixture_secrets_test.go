@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-// A leak is a running system, one of whose secrets somebody has copied.
+// A leak describes a running system with one stolen secret, and how its owner recovers.
 type leak struct {
-	useOld  func() error // uses the copy, or something that it has signed
-	remedy  func()       // as the manual says
+	useOld  func() error // uses the stolen secret, or something signed with it
+	remedy  func()       // replaces the secret as the manual describes
 	refusal string       // a regular expression for the error of useOld after the remedy
-	useNew  func() error // shows that the owner can go on
+	useNew  func() error // uses the replacement secret
 }
 
 func (l leak) check(t *testing.T) {

@@ -31,11 +31,11 @@ import (
 type serverCase struct {
 	name, command string
 	settings      string // YAML; paths are relative to a subdirectory of the fixture's directory
-	alias         string // the alternative name of the setting for its address
-	ignoredEnv    string // variables, without DCANN_, that it must not read
-	probePrefix   string // the path above livez and readyz
+	alias         string // the alias of its listen address setting
+	ignoredEnv    string // environment variables that it must ignore, without the DCANN_ prefix
+	probePrefix   string // the path prefix of /livez and /readyz
 	organisation  string // the identifier of the organisation that runs it, if any
-	detectedAs    string // the server that dcann config check guesses, if the settings also fit another
+	detectedAs    string // the kind that dcann config check reports, if the settings also fit another server
 
 	dir string
 }
@@ -52,7 +52,7 @@ func serverCases(t *testing.T, f serverFixture) []serverCase {
 	attestor := organisation("attestor", "attestor")
 	club := organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
 
-	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
+	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // a stub is enough, because nobody logs in
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
@@ -86,7 +86,7 @@ func serverCases(t *testing.T, f serverFixture) []serverCase {
 
 func (s serverCase) file(name string) string { return filepath.Join(s.dir, name) }
 
-// checkSettings checks dcann config check, and that http and listen are aliases.
+// checkSettings checks that dcann config check accepts the server's config file, and that http and listen are aliases.
 func (s serverCase) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
 	expectOutput(t, nil, "config check "+s.file("server.yaml"), program.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")
@@ -99,7 +99,7 @@ func (s serverCase) checkSettings(t *testing.T) {
 	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), program.ExitUsage, "is an alias of")
 }
 
-// checkUnit checks the generated systemd unit, which must take its paths from the file and not from the environment.
+// checkUnit checks the generated systemd unit, which must take its paths from the config file and not from the environment.
 func (s serverCase) checkUnit(t *testing.T) {
 	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
 	expectOutput(t, []string{program.Variable(s.name+"-data") + "=/of-variable"},
@@ -108,8 +108,8 @@ func (s serverCase) checkUnit(t *testing.T) {
 		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
 }
 
-// checkProcess starts the server, replaces its certificate, damages its cache, and stops it. Flags must override
-// variables, and variables the file.
+// checkProcess starts the server, replaces its certificate, damages its cache, and stops it. It also checks that flags override
+// environment variables, which override the config file.
 func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
 	own := func(setting string) string { return program.Variable(s.name+"-"+setting) + "=" }
@@ -146,9 +146,9 @@ func (s serverCase) checkProcess(t *testing.T) {
 	})
 	await(testkit.Condition("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
-	// It survives SIGHUP, and serves a renewed certificate (serial number 2).
+	// The server survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
-	p.Signal(syscall.SIGHUP) // await notices if it has ended
+	p.Signal(syscall.SIGHUP) // the next await fails if the signal kills it
 	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
@@ -199,7 +199,8 @@ func (s serverCase) probe(ready server.Addresses, serial int64) error {
 	return nil
 }
 
-// checkResponse matches the status and the body of an answer. Over HTTPS, it also compares the certificate's serial number.
+// checkResponse gets url, and checks that "STATUS BODY" matches pattern. Over HTTPS, it also checks the certificate's serial
+// number.
 func checkResponse(url, pattern string, serial int64) error {
 	client := &http.Client{Timeout: testkit.Patience, Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
@@ -229,7 +230,7 @@ func checkResponse(url, pattern string, serial int64) error {
 	return nil
 }
 
-// fetchStatusAndBody returns the status and the text of an answer, or an error's text.
+// fetchStatusAndBody sends a request, and returns "STATUS BODY", or the error message if the request fails.
 func fetchStatusAndBody(method, url, body string) string {
 	req, _ := http.NewRequest(method, url, strings.NewReader(body))
 	res, err := (&http.Client{Timeout: waitTimeout}).Do(req)

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// twoDevices is a holder with a laptop and a phone, two vaults, and one grant at the first.
+// twoDevices is a deployment with two vaults, and a holder who has a laptop, a phone and one grant at oldVault.
 type twoDevices struct {
 	*deployment
 	laptop, phone      *person
@@ -43,7 +43,8 @@ func (d *twoDevices) moveArgs() []string {
 	return []string{"strand", "move", "purchases", "--to", d.newVault.id, "--yes"}
 }
 
-// interruptAfterDeposit runs a move or renewal that deposits the successor, and then fails to end the old grant.
+// interruptAfterDeposit runs a move or renewal, and makes it fail after it has deposited the successor grant but before it has
+// ended the old grant.
 func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == http.MethodDelete {
@@ -56,8 +57,8 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(nil) // back to normal service
 }
 
-// afterStrandsAreRead runs a command on the phone after the laptop's next command has read the strands, and before it
-// signs.
+// afterStrandsAreRead sets up a race: the phone runs args after the laptop's next command has read the strands, but before that
+// command signs its operation.
 func (d *twoDevices) afterStrandsAreRead(args ...string) {
 	d.laptop.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		answer := httptest.NewRecorder()
@@ -69,7 +70,7 @@ func (d *twoDevices) afterStrandsAreRead(args ...string) {
 	})
 }
 
-// countPlaces returns how many places (folders of strands) a vault has, without deleted ones.
+// countFolders returns the number of folders in a vault, excluding deleted ones.
 func (d *twoDevices) countPlaces(v *testVault) (n int) {
 	d.check(v.gate.Load().Places(d.t.Context(), gate.PlaceFilter{}, func(p gate.PlaceInfo) error {
 		if !p.Deleted {
@@ -104,7 +105,8 @@ func (d *deployment) unzip(path string) map[string]string {
 	return entries
 }
 
-// rezip packs a ZIP file again in a folder, as a file manager does. change may edit its entries.
+// rezip repacks a ZIP file with all entries under one top-level directory, as a file manager does, and returns the new path.
+// change may edit the entries first.
 func (d *deployment) rezip(path string, change func(map[string]string)) string {
 	entries := d.unzip(path)
 	change(entries)
@@ -126,7 +128,7 @@ func (d *twoDevices) export() string {
 	return d.laptop.file("copy.zip")
 }
 
-// moveFromCopyArgs returns the command line that moves the strand with the files of an export.
+// moveFromCopyArgs returns the command line that moves the strand, taking its files from the export at path.
 func (d *twoDevices) moveFromCopyArgs(path string, more ...string) []string {
 	return append(append(d.moveArgs(), "--from-copy", path), more...)
 }

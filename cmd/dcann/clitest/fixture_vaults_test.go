@@ -35,7 +35,8 @@ func (d *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
 	d.start(v)
 }
 
-// useBlobDirectory gives the gate a directory for its files, which a test can damage, and returns it.
+// useBlobDirectory restarts the gate with its files in a directory on disk, and returns the directory, so that a test can damage
+// them.
 func (d *deployment) useBlobDirectory(v *testVault) string {
 	root := d.t.TempDir()
 	blobs, err := dir.Open(root)
@@ -50,7 +51,7 @@ func (d *deployment) useWebDAVUpstream(v *testVault) string {
 	return d.useUpstream(v, func(w http.ResponseWriter, r *http.Request, dav http.Handler) { dav.ServeHTTP(w, r) })
 }
 
-// useUpstream is useWebDAVUpstream with an interceptor in front of the server.
+// useUpstream is like useWebDAVUpstream, but puts an interceptor in front of the WebDAV server.
 func (d *deployment) useUpstream(v *testVault, handle interceptor) string {
 	root := d.t.TempDir()
 	dav := &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
@@ -62,7 +63,8 @@ func (d *deployment) useUpstream(v *testVault, handle interceptor) string {
 	return root
 }
 
-// beforeRequest runs a function once, before the first request with a method whose path has these whole segments.
+// beforeRequest calls do once, before the gate handles the first request that has the given method and whose path contains
+// segments as whole path segments.
 func (v *testVault) beforeRequest(method, segments string, do func()) {
 	var once sync.Once
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -76,7 +78,8 @@ func (v *testVault) beforeRequest(method, segments string, do func()) {
 	})
 }
 
-// tamperWithFiles rewrites each file below a directory that has this content. It removes the file if with is empty.
+// tamperWithFiles finds every file under root whose content equals content, and overwrites it with the string with. If that
+// string is empty, it removes the file.
 func (d *deployment) tamperWithFiles(root, content, with string) {
 	d.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) != content {
@@ -94,13 +97,13 @@ func withTwoDevices(t *testing.T, scenario func(d *twoDevices)) {
 	inVirtualTime(t, func(t *testing.T) { scenario(newTwoDevices(t)) })
 }
 
-// hideFeature removes a feature from the gate's metadata. The empty feature restores the list.
+// hideFeature removes a feature from the gate's metadata. Passing "" restores the full list.
 func (v *testVault) hideFeature(feature vault.Feature) { v.hiddenFeature.Store(&feature) }
 
-// dropFromPlaceRequests keeps these JSON members of the wallet's requests for a place from the gate.
+// dropFromFolderRequests strips the given JSON members from the wallet's folder requests before they reach the gate.
 func (v *testVault) dropFromPlaceRequests(members ...string) { v.droppedMembers.Store(&members) }
 
-// serveGate passes a request to the gate, with the changes of hideFeature and dropFromPlaceRequests.
+// serveGate passes a request to the gate, applying hideFeature and dropFromFolderRequests.
 func (v *testVault) serveGate(w http.ResponseWriter, r *http.Request) {
 	if members := v.droppedMembers.Load(); members != nil && strings.Contains(r.URL.Path, vault.PathPlaces) {
 		body, _ := io.ReadAll(r.Body)

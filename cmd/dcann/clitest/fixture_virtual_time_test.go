@@ -23,12 +23,13 @@ import (
 // waitTimeout is how long a test waits for a condition before it fails.
 const waitTimeout = testkit.Patience
 
-// steadyClocks are the clocks of a machine whose wall clock is never set.
+// steadyClocks simulates a machine whose wall clock never jumps.
 type steadyClocks struct{ clock.Machine }
 
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// virtualStart is far from the end of a day and of a month. It lies in the past, so that no real file seems old.
+// virtualStart is the time at which virtual time begins. It is far from any day or month boundary, and in the past, so that no
+// real file looks old.
 var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
 
 // inVirtualTime runs a parallel test in a synctest bubble, on the in-memory network.
@@ -46,7 +47,7 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 	})
 }
 
-// isVirtual reports whether the caller is in a bubble of synctest, where a time has no monotonic reading.
+// isVirtual reports whether the caller runs in a synctest bubble. It relies on time.Now having no monotonic reading there.
 func isVirtual() bool { return !strings.Contains(time.Now().String(), " m=") }
 
 // freeAddress returns an address that nobody listens on.
@@ -57,14 +58,14 @@ func freeAddress(t testing.TB) string {
 	return testkit.Address(t)
 }
 
-// newServer is httptest.NewServer on the caller's network.
+// newServer is like httptest.NewServer, but uses the in-memory network in virtual time.
 func newServer(h http.Handler) *httptest.Server {
 	s := unstartedServer(h)
 	s.Start()
 	return s
 }
 
-// newTLSServer is httptest.NewTLSServer on the caller's network.
+// newTLSServer is like httptest.NewTLSServer, but uses the in-memory network in virtual time.
 func newTLSServer(h http.Handler) *httptest.Server {
 	s := unstartedServer(h)
 	s.StartTLS()
@@ -79,7 +80,7 @@ func unstartedServer(h http.Handler) *httptest.Server {
 	return &httptest.Server{Listener: l, Config: &http.Server{Handler: h}}
 }
 
-// backgroundCommand is a command that runs beside its test: a *proc.Process, or a goroutine in virtual time.
+// backgroundCommand is a command that runs concurrently with its test: a *proc.Process, or a goroutine in virtual time.
 type backgroundCommand interface {
 	Stop(os.Signal) (code int)
 	Log() string
@@ -95,7 +96,7 @@ type inProcessCommand struct {
 	log strings.Builder
 }
 
-// startCommand runs dcann until the test ends. env is added to the environment of a process.
+// startCommand runs dcann in the background until the test ends. env holds extra environment variables.
 func startCommand(t testing.TB, env []string, args ...string) backgroundCommand {
 	if !isVirtual() {
 		cmd := exec.Command("dcann", args...)
@@ -103,8 +104,8 @@ func startCommand(t testing.TB, env []string, args ...string) backgroundCommand 
 		return proc.Start(t, cmd)
 	}
 
-	env = append(slices.Clip(env), "GOGC=400") // so that a server gets no ballast, which this process would have to clear
-	env = append(env, "GOMAXPROCS=2")          // any value keeps a node from changing that of this process
+	env = append(slices.Clip(env), "GOGC=400") // stops a server from allocating a GC ballast in the test process
+	env = append(env, "GOMAXPROCS=2")          // any value stops a node from changing the test process's GOMAXPROCS
 
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &inProcessCommand{interrupt: interrupt, done: make(chan struct{})}

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// vault add may say that it is safe to type the command again only if a retry could help.
+// vault add must suggest repeating the command only if a retry could help.
 func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 
-		// Four broken vaults: one at a private address with an unknown certificate, one without TLS at an https address, one
-		// that is down, and one whose gate names another provider.
+		// Set up four broken vaults. The first has a private address and an untrusted certificate. The second serves plain HTTP
+		// at an https URL. The third is down. The fourth's gate claims to belong to another provider.
 		private := d.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
 		noTLS := d.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
 		away := d.addVault("Silent Vault")
@@ -50,7 +50,8 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	})
 }
 
-// If a provider answers with a web page, the error says that it may run no gate. Status 502 is only an outage.
+// If a provider's endpoint serves an HTML page, the error must say that the provider may not run a gate. Status 502 is reported
+// as an ordinary outage.
 func TestVaultAddReportsMissingGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -83,7 +84,7 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 
-		// This registry takes writes, but fails each read of a record.
+		// This registry accepts writes, but fails every read of a record.
 		noProofs := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "did:") {
 				w.WriteHeader(http.StatusServiceUnavailable)

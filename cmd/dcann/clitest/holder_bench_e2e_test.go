@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// holderBench is a registry with a shop and a gate. The gate and the commands run in processes of their own.
+// holderBench is a registry with a shop and a gate. The gate and each command run in their own processes.
 type holderBench struct {
 	listBench
 	accreditation, url string
@@ -61,7 +61,7 @@ func (h *holderBench) organisation(name string, flags ...string) registry.ID {
 	return registry.ID(id)
 }
 
-// serve starts a server, and waits until url answers.
+// serve starts a server, and waits until url responds with 200.
 func (h *holderBench) serve(url, program string, args ...string) {
 	server := exec.Command(program, args...)
 	server.Dir = h.dir
@@ -88,7 +88,7 @@ func (h *holderBench) signer(id registry.ID, keyID string, file ...string) grant
 	return grant.Signer{ID: id, KeyID: keyID, Key: key}
 }
 
-// holder creates a wallet in dir, with the strand purchases and count grants for it.
+// holder creates a wallet in dir with the strand "purchases", and deposits count grants for that strand.
 func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	id := registry.ID(h.out("wallet", "init", "--wallet", dir, "--sheet", dir+".sheet"))
 	h.run("vault", "add", "--wallet", dir, "purchases", "--class", purchases, "--provider", string(h.provider))
@@ -117,8 +117,8 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	return grants
 }
 
-// BenchmarkManyGrants moves and revokes b.N grants: -benchtime 1000x. The reference is a tenth of them. Each figure is the
-// ratio of the wallet's processor times, and should be at most 12.
+// BenchmarkManyGrants moves and revokes b.N grants (use -benchtime 1000x), and also a tenth as many. It reports the ratio of the
+// wallet's CPU time in the two runs, which should be at most 12.
 func BenchmarkManyGrants(b *testing.B) {
 	h := newHolderBench(b)
 	next, _ := h.gate("two")
@@ -137,15 +137,15 @@ func BenchmarkManyGrants(b *testing.B) {
 	b.ReportMetric(float64(revoke[1])/float64(revoke[0]), "revoke-ratio")
 }
 
-// BenchmarkGrantList lists one grant that has b.N kept receipts: -benchtime 50000x. The reference is the grant without them.
-// The peak should stay under 64 MiB.
+// BenchmarkGrantList lists one grant that has b.N stored receipts (use -benchtime 50000x). The baseline is the same grant without
+// receipts. Peak memory should stay under 64 MiB.
 func BenchmarkGrantList(b *testing.B) {
 	h := newHolderBench(b)
 	g := h.holder("wallet", 1)[0]
 	by := h.signer(h.provider, "sign-1", "one-sign.pem")
 	_, _, reference := h.run("grant", "list")
 
-	// Write a chain of receipts straight into the wallet's file of the grant.
+	// Write a chain of receipts directly into the wallet's grant file.
 	var receipts []string
 	content := grant.ReceiptContent{Grant: g.Name, Event: grant.EventGranted, Iat: g.Iat}
 	for range b.N {
@@ -168,8 +168,8 @@ func BenchmarkGrantList(b *testing.B) {
 	b.ReportMetric(reference, "reference-MiB")
 }
 
-// BenchmarkFolder stores and fetches b.N files of 10 KB: -benchtime 5000x. The reference is rclone copy with rclone serve
-// webdav, and for the put also one fsync for each file, since rclone makes none. Both ratios should be at most 1.
+// BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is rclone copy against rclone
+// serve webdav. The upload's baseline adds one fsync per file, because rclone does none. Both ratios should be at most 1.
 func BenchmarkFolder(b *testing.B) {
 	testkit.Tool(b, "rclone")
 	h := newHolderBench(b)
@@ -212,7 +212,8 @@ func BenchmarkFolder(b *testing.B) {
 	b.ReportMetric(float64(get)/float64(getReference), "get-ratio")
 }
 
-// BenchmarkMove moves b.N small files: -benchtime 50000x. The reference is a move of none. The peak should stay under 150 MiB.
+// BenchmarkMove moves a strand with b.N small files (use -benchtime 50000x). The baseline is the move of an empty strand. Peak
+// memory should stay under 150 MiB.
 func BenchmarkMove(b *testing.B) {
 	h := newHolderBench(b)
 	next, _ := h.gate("two")

@@ -44,7 +44,8 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 	})
 }
 
-// When a provider removes the key that accepted a strand, both org update and verify report that the acceptance is void.
+// When a provider removes the key that signed a strand's acceptance, both org update and verify must report that the acceptance
+// is void.
 func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)

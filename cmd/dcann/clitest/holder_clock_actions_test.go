@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each holder's command needs an action (a set-up, a command line and a check of its effect), so that
+// Every holder command needs an action (a set-up, a command line and a check of its effect), so that
 // TestEveryHolderCommandWithAWrongClock can run it.
 func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
 	t.Parallel()

@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// revokingCommands may go to a gate with a proof of any age.
+// revokingCommands lists the commands that may contact a gate even with a stale proof, because they revoke grants.
 var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "compare withdraw"}
 
-// Each holder's command runs with each offset in wrongClocks. The tables of actions supply its set-up and the check of its
-// effect, and tryWithClock has the rules.
+// Every holder command runs once for each offset in wrongClocks. The action tables supply its set-up and the check of its effect.
+// tryWithClock defines the expected outcome.
 func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	for _, command := range holderCommands() {
 		t.Run(command, func(t *testing.T) {
@@ -50,7 +50,7 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 
-	// A command without a check of its effect is compared with its output under the right clock.
+	// A read-only command must print the same output as with a correct clock.
 	if a.tookEffect == nil {
 		trial.baseline.stdout = a.user.mustRun(a.args...)
 	}
@@ -59,7 +59,7 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	got := f.try(a, faultproxy.Rule{})
 	a.user.clockOffset = 0
 
-	if command == "sign" { // it has no other clock to compare with
+	if command == "sign" { // sign works offline, so it cannot measure the offset
 		words = "this machine's clock says"
 	}
 	worked := got.code == program.ExitOK && trial.done(got)
@@ -70,7 +70,8 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }
 	isOtherWrite := func(request string) bool { return isWrite(request) && !isRevocation(request) }
 
-	// An approval reads the gate's public metadata while it waits for its proofs, so that request can precede their rejection.
+	// grant approve fetches the gate's public metadata concurrently with its proofs, so it may send that request before it
+	// rejects the proofs.
 	if command == "grant approve" {
 		got.requests = slices.DeleteFunc(got.requests, func(request string) bool { return request == "GET "+vault.WellKnown })
 	}

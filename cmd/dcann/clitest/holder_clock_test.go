@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal.
+// Helpers used in this file: addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to
+// read that file. expectShopReads takes the content that the shop must get, or the expected error reason.
 
 // A revocation must work however wrong the holder's clock is. A sign-in works if the clock is less than five minutes off, and
 // otherwise fails with an error that names the offset.
@@ -50,7 +50,8 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 	})
 }
 
-// A grant that only seems expired, because of a fast clock, counts as revoked only once the gate has confirmed that.
+// If a fast clock makes a grant seem expired, the wallet must still not report it as revoked until the gate confirms the
+// revocation.
 func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -74,7 +75,7 @@ func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	})
 }
 
-// An offline revocation must also queue a grant that seems expired by a fast clock.
+// An offline revocation must also queue grants that only seem expired because the clock is fast.
 func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -94,7 +95,7 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		short := d.approve(p, "--days", "1")
 		long := d.approve(p)
 		time.Sleep(time.Minute)
-		p.mustRun("passport", "check") // keeps the proof that stands in for the registry
+		p.mustRun("passport", "check") // saves the proof that the wallet uses while offline
 
 		// By this clock, the one-day grant has expired. The registry and the vault are unreachable.
 		p.clockOffset = 3 * 24 * time.Hour
@@ -112,7 +113,8 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	})
 }
 
-// replayingRegistry repeats the first proof of each record for ever. It dates all its responses back by behind.
+// replayingRegistry starts a proxy for the registry that replays the first proof of each record forever. It sets the Date header
+// of every response back by behind.
 func (d *deployment) replayingRegistry(behind time.Duration) (address string) {
 	to, err := url.Parse(d.address)
 	d.check(err)
@@ -136,7 +138,7 @@ func (d *deployment) replayingRegistry(behind time.Duration) (address string) {
 // A registry must not be able to pass off an old proof as fresh by sending an old Date header.
 func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		const age = 6 * time.Minute // a proof is valid for five
+		const age = 6 * time.Minute // a proof is valid for five minutes
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p)

@@ -14,13 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Tests of vault export, and of strand move --from-copy, which takes the files from an export when the old vault is down.
-// holder_copy_test.go has the cases that run without the tag e2e.
+// This file tests vault export, and strand move --from-copy, which takes the files from an export when the old vault is down.
+// holder_copy_test.go has the cases that run without the e2e tag.
 //
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
-// of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
+// the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
+// alphabetical order.
 
 // The laptop transfers a grant from an export, unaware that the phone has revoked it. It must end the successor once the
 // old vault is reachable again.
@@ -33,7 +33,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
-		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // as advised for a silent vault
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // the advice for an unreachable vault
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
@@ -79,16 +79,18 @@ func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 		d.phone.mustRun(d.moveFromCopyArgs(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
 
 		d.oldVault.intercept(nil)
-		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // it knows nothing of the move from the copy
+		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // the laptop is unaware of the phone's move
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
 
-		// The kept grant was replaced in both moves. The other two grants, and the revoked one's successor, have ended.
+		// The kept grant was replaced in each of the two moves. The other two grants are revoked, and so is the revoked grant's
+		// successor.
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }
 
-// The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse its successor.
+// The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse to transfer that grant's
+// successor.
 func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -105,7 +107,8 @@ func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 	})
 }
 
-// The holder removes a strand because its vault is down during a revocation. Restoring it brings back only the files.
+// The holder removes a strand because its vault is down during a revocation. vault undelete must restore the files, but not the
+// grant.
 func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -141,7 +144,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.mustRun("vault", "export", path)
 
 		// Make the next exports incomplete: one file is corrupt, and one vault is down.
-		p.upload("purchases/2026.json", "boots") // so the worse copies are worth keeping
+		p.upload("purchases/2026.json", "boots") // gives the incomplete exports something new to save
 		d.tamperWithFiles(root, large, "L"+large[1:])
 		second.intercept(badGateway)
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
@@ -159,7 +162,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.expectExit(program.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			incomplete[0])
 
-		// The good export also stays after the holder has removed what could not be read.
+		// The complete export must not be overwritten even after the holder has removed the unreadable file and strand.
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--yes", "--id", "health")
 		p.expectExit(program.ExitRefused, "since it has strand health", "vault", "export", path)
@@ -178,7 +181,7 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 		d.newVault.intercept(badGateway) // makes --abandon necessary
 
 		closeArgs := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
-		for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
+		for _, ending := range []string{"/", "/2026.json"} { // fail the listing, then the download
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
 					w.WriteHeader(http.StatusBadGateway)
@@ -236,7 +239,8 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(program.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
-		// Move from an export with one damaged file. A repeat names that file, and the command that the shop needs.
+		// Move from an export with one damaged file. Repeating the move must print that file's name, and the command that the
+		// shop has to run.
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
 		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
@@ -244,7 +248,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 			d.laptop.expectExit(program.ExitOK, says, d.moveFromCopyArgs(good)...)
 		}
 
-		// The old vault cannot name the successor, so the shop has to enter it by hand.
+		// The old vault is down and cannot point to the successor, so the shop has to enter it by hand.
 		unrelated := d.approve(d.laptop)
 		shop.expectExit(program.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
 		shop.expectExit(program.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
@@ -256,7 +260,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 	})
 }
 
-// The holder can either move from an export, or add the strand again.
+// After a vault has lost all its data, the holder can either move the strand from an export, or add it again.
 func TestRecoveryFromWipedVault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -283,7 +287,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		path := d.export()
 		d.oldVault.intercept(badGateway)
 
-		// Refused are another holder's export, a file that is no export, and an unknown company.
+		// The move must reject another holder's export, a file that is not an export, and an unknown company.
 		stranger := newPerson(t, d.address)
 		stranger.mustRun("wallet", "init")
 		stranger.expectExit(program.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
@@ -291,7 +295,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		d.laptop.expectExit(program.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
 		d.laptop.expectExit(program.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
 
-		// So is an export in which the grant's file has a wrong signature, or a stored file has changed.
+		// The move must also reject an export with a badly signed grant file, or with a modified data file.
 		d.laptop.expectExit(program.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
 			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the
-// shop must get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
+// get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // strand move --from-copy takes the files from an export, and transfers only the grants that --grant names.
 func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
@@ -27,7 +27,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.check(session.Put(t.Context(), places[0].Path, "a:b/CON",
 			vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
 
-		unnamed := d.approve(d.laptop) // the phone knows it from the copy alone
+		unnamed := d.approve(d.laptop) // the phone learns of this grant only from the export
 		d.expectShopReads(d.grant, "shoes")
 		d.laptop.expectStdoutContains("none from this device", "wallet", "show")
 		path := d.export()
@@ -35,7 +35,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.laptop.upload("purchases/later", "later")
 		d.oldVault.intercept(badGateway)
 
-		// The phone moves from the export, although each write loses its first response.
+		// The phone completes the move from the export, although the first response to each write is lost.
 		move := d.moveFromCopyArgs(d.rezip(path, func(map[string]string) {}), "--grant", string(d.grant.name))
 		d.newVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
@@ -47,11 +47,11 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
-		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeat has stored nothing
+		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeated move did not restore it
 
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
 
-		// The file's old date and the receipts have come along.
+		// The move has preserved the file's old date and the receipts.
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases/a:b")
 		d.phone.expectStdoutContains(" read ", "receipts")
 		for _, p := range []*person{d.phone, d.laptop} {
@@ -71,30 +71,30 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	})
 }
 
-// passport close must save every file in an export before it deletes the holder's places (folders) at all vaults.
+// passport close must save every file in an export before it deletes the holder's folders at all vaults.
 func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")
-		d.laptop.interruptMoveWhileCopying(d.newVault) // a place that the passport does not name
+		d.laptop.interruptMoveWhileCopying(d.newVault) // leaves a folder that no strand points to
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// Closing needs --yes, which is cut off here, and an answer from every vault.
+		// passport close needs --yes (omitted by closeArgs[:4]), and a response from every vault.
 		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
 		d.expectShopReads(d.grant, "shoes")
 		d.newVault.intercept(nil)
 
-		// A file that arrives during the export stops the closing.
+		// passport close stops if a file is uploaded during its export.
 		d.oldVault.beforeRequest(http.MethodGet, "/z", func() {
-			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // ends the freeze
+			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // unfreezes the folder
 			d.laptop.upload("purchases/late", "late")
 		})
 		d.phone.expectExit(program.ExitUnavailable, "purchases/late has changed since the copy", closeArgs...)
 
-		// It can be retried after each lost response.
+		// passport close can be retried after each lost response.
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
 		d.phone.retryUntilSuccess(2, closeArgs...)
@@ -107,7 +107,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 			t.Errorf("the vaults have %d places: expected 0", left)
 		}
 
-		// The exports must have the files of both places, and three receipts: for the grant, the read and the revocation.
+		// The exports must contain the files of both folders, and three receipts: for the grant, the read and the revocation.
 		saved := map[string]string{}
 		copies, _ := filepath.Glob(d.phone.file("last*.zip"))
 		for _, path := range copies {
@@ -116,14 +116,15 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 			}
 		}
 
-		receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1 // each JWS but the grant
+		receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1 // minus the grant's JWS
 		if saved["purchases/late"] != "late" || saved["purchases-2/2026.json"] != "shoes" || receipts != 3 {
 			t.Errorf("the exports have %d receipts, and %.40q: expected 3 receipts, and the files of both places", receipts, saved)
 		}
 	})
 }
 
-// A gate keeps its folders while its upstream fails its test. That must not keep a holder from closing her passport.
+// A gate does not delete folders while its upstream fails the gate's safety test. With --abandon, the holder must still be able
+// to close the passport.
 func TestPassportCloseAbandonsFolderAtUnsafeUpstream(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

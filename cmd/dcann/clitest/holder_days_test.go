@@ -1,7 +1,7 @@
 package clitest
 
-// These tests cover what takes days, with the real recovery window. The nodes are down while the virtual days pass, because
-// each second of a running node costs CPU time.
+// These tests cover processes that take days, with the real recovery window. The nodes are stopped while the virtual days pass,
+// because each virtual second of a running node costs CPU time.
 
 import (
 	"os"
@@ -16,13 +16,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// useRealWindow gives a country the recovery window of 72 hours.
+// useRealWindow sets a country's recovery window to 72 hours.
 func (e *emigrant) useRealWindow(country string) {
 	e.runLine("policy next --key ./%s/accreditation.pem --recovery-window 72h --out ./window.jwt", country)
 	e.runLine("policy submit --yes --config ./%s/n1/node.yaml ./window.jwt", country)
 }
 
-// pass lets time pass, and renews the root zone.
+// pass stops the nodes, advances virtual time by d, renews the root zone, and restarts the nodes.
 func (e *emigrant) pass(d time.Duration) {
 	for _, node := range e.nodes {
 		node.Stop(os.Interrupt)
@@ -62,7 +62,7 @@ func TestMoveAbroadEndsAfterRecoveryWindow(t *testing.T) {
 		e.useRealWindow("xa")
 		e.do("xa", replacePhone)
 		move := e.in("xa", "move --yes --key ./next --to xb")
-		expectFound := func(country string) { // a node that has just started has an old seal
+		expectFound := func(country string) { // retries, because a node's last checkpoint is stale just after a restart
 			testkit.Until(t, func() error { return e.tryLine("resolve --wallet %s %s", t.TempDir(), e.id) })
 			e.expectFound(country)
 		}
@@ -77,7 +77,7 @@ func TestMoveAbroadEndsAfterRecoveryWindow(t *testing.T) {
 		e.expectExit(program.ExitRefused, "misdirected", e.in("xa", "recover --yes --key ./safe --keep-keys")...)
 		expectFound("xb")
 
-		// The old country purges the history after 30 days, and still sends readers on.
+		// The old country purges the history after 30 days, but still redirects lookups to the new country.
 		hasHistory := func() bool {
 			c := rogue.Must(client.New(e.urls["xa"], client.Options{}))
 			defer c.Close()

@@ -17,12 +17,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Tests of one passport that is used from two devices at once.
-// holder_devices_test.go has the cases that run without the tag e2e.
+// This file tests one passport that is used from two devices at once. holder_devices_test.go has the cases that run without the
+// e2e tag.
 //
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the
-// shop must get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
+// get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
 func TestNoSuccessorOutlivesARevocation(t *testing.T) {
@@ -93,7 +93,7 @@ func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 		}
 		d.phone.interceptPosts(nil)
 		d.phone.expectGrants("live", "replaced", "revoked")
-		d.laptop.secondDevice(d.deployment).expectGrants("live", "replaced", "revoked") // it never knew the old vault
+		d.laptop.secondDevice(d.deployment).expectGrants("live", "replaced", "revoked") // a new device, which never saw the old vault
 	})
 }
 
@@ -105,9 +105,10 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		untouched := d.approve(d.laptop)
 		d.laptop.mustRun("grant", "revoke", string(d.grant.name))
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
-		d.phone.expectGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
+		d.phone.expectGrants("live", "live", "replaced", "revoked") // the phone learns of the revocation and the renewal
 
-		// The vault now lists the ended grants as live. Record what the wallet ends again, and whether it names a successor.
+		// Make the vault list the ended grants as live. Record each grant that the wallet ends again, and whether its request
+		// names a successor.
 		var mu sync.Mutex
 		var ended []string
 		alive := rewriteResponses(vault.PathHolder, func(list string) string {
@@ -174,7 +175,7 @@ func (d *twoDevices) beforeDeposit(v *testVault, args ...string) {
 	})
 }
 
-// successor returns the short name of the one grant that the laptop lists beside the first.
+// successor returns the short ID of the only grant in the laptop's list other than d.grant.
 func (d *twoDevices) successor() string {
 	for _, line := range strings.Split(d.laptop.mustRun("grant", "list"), "\n")[1:] {
 		if name := strings.Fields(line)[0]; !strings.HasPrefix(string(d.grant.name), name) {

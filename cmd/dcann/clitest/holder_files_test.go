@@ -36,7 +36,7 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 				return strings.Replace(list, "{", `{"omitted":2,`, 1)
 			})(w, r, backend)
 		})
-		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
+		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the move must stop before it creates the new folder
 
 		p.expectExit(program.ExitRefused, "cannot list all of purchases/", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdoutContains("First Vault", "vault", "ls")
@@ -52,7 +52,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 		next := d.addVault("Next Vault")
 		p, _ := d.addHolder(v)
 
-		// The vault stalls within each download, and never answers an upload.
+		// The vault stalls in the middle of each download, and never responds to an upload.
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/2026.json") {
 				backend.ServeHTTP(w, r)
@@ -103,7 +103,7 @@ func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	})
 }
 
-// The first attempt at each file and at the token gets a 429. The wallet must wait as long as Retry-After says.
+// The first request for each file and for the token gets a 429. The wallet must wait as long as Retry-After says.
 func TestWalletHonoursRetryAfter(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -111,7 +111,7 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 		p, _ := d.addHolder(v)
 
 		var refused sync.Map
-		limit := func(seconds int) interceptor { // as a proxy does it, without the gate's JSON
+		limit := func(seconds int) interceptor { // responds like a proxy, without the gate's JSON body
 			return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				limited := strings.HasSuffix(r.URL.Path, ".txt") || strings.HasSuffix(r.URL.Path, vault.PathToken)
 				at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now())
@@ -131,7 +131,7 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 		p.mustRun("vault", "put", "purchases", p.writeFile("a.txt", "a"), p.writeFile("b.txt", "b"))
 		p.expectStdout("b", "vault", "get", "purchases/b.txt")
 
-		// The wallet does not wait for a day.
+		// If Retry-After is a whole day, the wallet fails instead of waiting.
 		refused.Clear()
 		v.intercept(limit(86400))
 		p.expectExit(program.ExitUnavailable, "rate", "vault", "ls", "purchases")

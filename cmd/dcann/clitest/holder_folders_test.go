@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// vault put and vault get copy whole folders, skip unchanged files, and go on after a bad file.
+// vault put and vault get copy whole directories, skip unchanged files, and continue after a bad file.
 func TestFolderUploadAndDownload(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -36,7 +36,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(program.ExitRefused, "add --replace", get...)
 		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", append(get, "--replace")...)
 
-		// One file follows the same rule, and not even --replace destroys a key.
+		// A single-file download also needs --replace to overwrite a different file. Even --replace never overwrites a key file.
 		one := []string{"vault", "get", "purchases/in/a.txt", "--out"}
 		p.expectExit(program.ExitOK, "is unchanged", append(one, p.file("out/a.txt"))...)
 		p.expectExit(program.ExitUsage, "add --replace", append(one, p.file("out/deep/b.txt"))...)
@@ -57,7 +57,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(program.ExitRefused, "is a folder", "vault", "get", "purchases/in")
 		p.expectExit(program.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 
-		// A name with a control character and a symlink loop are left out. The new file is still stored.
+		// The upload skips a file name with a control character, and a symlink loop. It still stores the new file.
 		p.writeFile("in/Icon\r", "")
 		p.writeFile("in/new", "new")
 		d.check(os.Symlink(p.file("in"), p.file("in/circle")))
@@ -85,7 +85,8 @@ func TestWalletImportRejectsHugeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 
-		// Each beginning of a sparse 4 GiB file maps to its error. The second is the header of an encrypted export.
+		// Each case is the first bytes of a sparse 4 GiB file, with the expected error. The second is the header of an encrypted
+		// export.
 		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {
 			if err := os.Truncate(p.writeFile("huge", start), 4<<30); err != nil {
 				t.Fatal(err)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// expectKey fails unless dcann resolve shows the key want in the record id. after names the step, for the failure message.
+// expectKey checks that dcann resolve lists the key want in the record id. after names the preceding step, for the failure
+// message.
 func expectKey(p *person, after, id, want string) {
 	p.t.Helper()
 	if out := p.mustRun("resolve", id); !strings.Contains(out, " "+want) {
@@ -13,8 +14,8 @@ func expectKey(p *person, after, id, want string) {
 	}
 }
 
-// Keys get numbered ids: grant-1, grant-2 and so on. A new key must not get the id of an earlier one, even if that was undone.
-// "zDn" begins a P-256 key, and "z6Mk" an Ed25519 key.
+// Key IDs are numbered: grant-1, grant-2 and so on. A new key must not reuse an earlier key's ID, even if the operation that
+// added that key was undone. In the expected output, "zDn" starts a P-256 key, and "z6Mk" an Ed25519 key.
 func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -22,7 +23,7 @@ func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 		id := p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 		expectKey(p, "wallet init", id, "grant-1 zDn")
 
-		// The thief's key takes grant-2, so the recovery makes grant-3, and auth-2.
+		// The thief's key gets the ID grant-2, so the recovery creates grant-3 and auth-2.
 		theft := p.mustRun("passport", "update", "--grant-key", p.file("thief.pem"), "--yes")
 		newPerson(t, address).mustRun("wallet", "recover", "--yes", "--undo", theft, p.file("sheet"))
 		expectKey(p, "the undoing of a theft", id, "grant-3 zDn")
@@ -33,7 +34,7 @@ func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 	})
 }
 
-// Each command gives a new key the next number. The key files "1" to "5" are named in the order of their use.
+// Each passport command must give a new key the next unused ID. The key files "1" to "5" are numbered in order of use.
 func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -66,7 +67,7 @@ func TestKeyIDIsNotReusedByOrganisation(t *testing.T) {
 		id := p.mustRun("org", "create", "--rotation", safe+","+p.file("daily"), "--sign-key", p.file("1"),
 			"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
 
-		// The thief's key takes sign-2. After that is undone, the next key must be sign-3.
+		// The thief's key gets the ID sign-2. After that update is undone, the next key must get sign-3.
 		p.mustRun("org", "update", "--key", p.file("daily"), "--sign-key", p.file("thief"), id)
 		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", safe, id)
 		p.mustRun("org", "update", "--key", safe, "--replace", p.file("3"), id)

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A link is an attestor's signed statement about a holder, such as an age. The test follows one from its issue through a
-// grant, a renewal and a move, to the removal of its strand.
+// An identity link is an attestor's signed statement about a holder, such as an age. The test issues a link, uses it in a grant,
+// renews and moves the grant, and finally removes the link's strand.
 func TestIdentityLinkLifecycle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -47,7 +47,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			})
 		}
 
-		// expectRevealed runs a command that makes a grant, expects the claims that it reveals, and returns its link.
+		// expectRevealed runs a command that creates a grant, checks that the grant reveals exactly the claims in want, and
+		// returns the grant's identity link.
 		expectRevealed := func(want string, args ...string) *grant.Attestation {
 			t.Helper()
 			var made []holder.Grant
@@ -71,7 +72,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice.expectExit(program.ExitRefused, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
 		alice.expectExit(program.ExitRefused, "none that matches", "grant", "approve", "--yes", request())
 
-		// A truncated link is refused. One that an editor has quoted and wrapped is accepted.
+		// A truncated link is rejected. A link that an editor has quoted and line-wrapped is accepted.
 		first := d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
 		alice.expectExit(program.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.mustRun("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
@@ -84,7 +85,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice.mustRun("grant", "revoke", "Bar")
 		old := expectRevealed("age_over_18=yes", "grant", "approve", request())
 
-		// A renewal takes the newest link, but only if it says the same.
+		// Renewing the grant uses the newest identity link, but only if the revealed claims are unchanged.
 		addLinkWithBirthdate("1990-12-31")
 		if renewed := expectRevealed("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 			t.Errorf("the renewed grant's link expires at %d: expected later than %d", renewed.Exp, old.Exp)
@@ -107,7 +108,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice.mustRun("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		alice.expectGrants("live", "replaced", "replaced", "revoked")
 
-		// The links of a suspended attestor do not count.
+		// Identity links from a suspended attestor are rejected.
 		d.setStatus(state.ID, "suspended")
 		alice.expectExit(program.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
 		alice.expectExit(program.ExitRefused, "is no longer valid", "grant", "renew", "--yes", "Bar")

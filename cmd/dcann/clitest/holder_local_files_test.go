@@ -60,7 +60,7 @@ func TestVaultPutRefusesTooLargeFileBeforeReadingIt(t *testing.T) {
 		})
 		p.resultOf("vault put purchases %s", p.writeFile("large", "123456")).expect(program.ExitRefused, "limit is 5 bytes")
 
-		// A file from before the lower limit is still skipped as unchanged.
+		// A file that was stored before the limit was lowered is skipped as unchanged, and not rejected.
 		p.resultOf("vault put purchases ./folder").expect(program.ExitOK)
 	})
 }
@@ -80,7 +80,8 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 			p.upload("purchases/"+name, "theirs")
 		}
 
-		// All three uploads lead through a symlink, so only 2026.json is written. An empty content means no file.
+		// All three uploaded files would be written through a symlink, so only 2026.json is downloaded. In the map, "" means that
+		// the file must not exist.
 		p.expectExit(program.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {
@@ -90,7 +91,8 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 	})
 }
 
-// A link inside the directory gives one file two names, as a file system does that ignores case.
+// Two vault files must not be downloaded to the same local file. A symlink inside the output directory simulates a
+// case-insensitive file system, where two names can collide.
 func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -111,7 +113,7 @@ func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
 	})
 }
 
-// A wallet that a Mac has copied to a USB stick has a file ._NAME beside each of its own.
+// When macOS copies a wallet to a USB stick, it adds a ._NAME file next to every file. The wallet must ignore such files.
 func TestWalletIgnoresMetadataFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -164,7 +166,7 @@ func TestVaultPutKeepsStoredRecords(t *testing.T) {
 		p.mustRun("vault", "put", "--replace", stored, write("c"))
 		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
 
-		// A stream is checked too, and arrives whole.
+		// An upload from stdin gets the same check, and is still stored in full.
 		p.stdin = payments("d")
 		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
 		p.stdin = payments("c", "d")

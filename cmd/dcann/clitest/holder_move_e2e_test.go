@@ -18,16 +18,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Tests of strand move and vault undelete. A move copies the files of a strand to a place (a folder) at the new vault,
-// swaps the vault in the passport, reissues the grants, and deletes the old place.
-// holder_move_test.go has the cases that run without the tag e2e.
+// This file tests strand move and vault undelete. A move copies a strand's files to a folder at the new vault, swaps the vault in
+// the passport, reissues the grants, and deletes the old folder. holder_move_test.go has the cases that run without the e2e tag.
 //
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
-// of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
+// the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
+// alphabetical order.
 
-// The gate refuses the late upload, because the place is frozen.
+// An upload that arrives just before the move deletes the old folder would be lost. The gate must reject it, because the folder
+// is frozen.
 func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)
@@ -45,12 +45,12 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	})
 }
 
-// A move makes the old place read-only. Cancelling must make it writable again, even if the new vault stays down.
+// A move makes the old folder read-only. Cancelling the move must make it writable again, even if the new vault stays down.
 func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// Both vaults fail when the move shows the strand to the new one.
+		// Both vaults go down when the move sends the strand's disclosure to the new vault.
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if isDisclosure(r) {
 				d.newVault.intercept(badGateway)
@@ -131,7 +131,7 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 		p.expectExit(program.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
 
-		// The new vault's version of 2026.json is kept under a name with a part of its SHA-256 hash.
+		// The new vault's version of 2026.json is kept as a conflict file, whose suffix comes from its SHA-256 hash.
 		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
@@ -142,13 +142,13 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.dropFromPlaceRequests("path", "to", "freeze") // so that neither gate notes the move
+		d.oldVault.dropFromPlaceRequests("path", "to", "freeze") // so that neither gate records the move
 		d.newVault.dropFromPlaceRequests("from", "room")
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.oldVault.dropFromPlaceRequests()
 		d.newVault.dropFromPlaceRequests()
 
-		// Strip the members that older wallets did not write.
+		// Remove the JSON members that older wallets did not write to the move's state file.
 		var note map[string]any
 		path := d.laptop.file("wallet/moves/purchases.json")
 		d.check(walletdir.Read(path, &note))
@@ -167,11 +167,12 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	})
 }
 
-// The new vault has no versions from before the move, so undelete --at such a time takes each file's oldest version.
+// The new vault has no versions from before the move, so vault undelete --at with an earlier time restores each file's oldest
+// version.
 func TestUndeleteToTimeBeforeMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		var clockOffset atomic.Int64 // the offset of the gate's clock
+		var clockOffset atomic.Int64
 		d.restartEmpty(d.newVault, func(c *gate.Config) {
 			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 		})
@@ -189,7 +190,7 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 		clockOffset.Store(int64(4 * time.Second))
 		p.upload("purchases/2026.json", "thief")
 		p.mustRun("vault", "rm", "purchases/deleted")
-		for range 2 { // the second must not bring the thief's version back
+		for range 2 { // the second run must not restore the thief's version
 			p.expectExit(program.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
 			for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
 				p.expectStdout(want, "vault", "get", "purchases/"+name)
@@ -242,7 +243,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
 		second := d.addVault("Second Vault")
-		first.dropFromPlaceRequests("freeze") // as if another device had ended the freeze
+		first.dropFromPlaceRequests("freeze") // as if another device had unfrozen the folder
 		p, _ := d.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")
@@ -261,7 +262,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		p.mustRun("vault", "rm", "purchases/a-early")
 		second.intercept(nil)
 
-		// Once all is copied, and before the passport changes, the phone writes to the old place.
+		// After all files are copied, but before the passport changes, the phone writes to the old folder.
 		phone := p.secondDevice(d)
 		d.approve(p)
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -277,13 +278,14 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		p.expectExit(program.ExitUnavailable, "again", move...)
 		first.intercept(nil)
 
-		// The laptop writes to the new place before it finishes the move.
+		// The laptop writes to the new folder before it finishes the move.
 		p.mustRun("vault", "rm", "purchases/deleted")
 		p.upload("purchases/hers", "laptop")
 		p.upload("purchases/both", "laptop")
 		p.expectExit(program.ExitOK, "purchases/both has changed at both vaults", move...)
 
-		// A change at one vault wins. For a change at both, the old vault's version is kept as a conflict file.
+		// A file that changed at only one vault keeps that change. If it changed at both, the old vault's version becomes a
+		// conflict file.
 		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
 			"both.conflict-45569da5": "phone", "z": "first"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
@@ -312,7 +314,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		// A grant survives an interrupted edit of its strand, and can be renewed.
 		g := d.approve(p, "--strand", "purchases")
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
+			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // take the gate down as the edit reaches the registry
 				v.intercept(badGateway)
 			}
 			backend.ServeHTTP(w, r)
@@ -349,7 +351,7 @@ func TestUndeleteToPointInTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
-		var clockOffset atomic.Int64 // the offset of the gate's clock
+		var clockOffset atomic.Int64
 		d.restartEmpty(v, func(c *gate.Config) {
 			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 		})

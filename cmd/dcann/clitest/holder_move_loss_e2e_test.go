@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Tests of strand move when a vault loses or corrupts files. A move must never delete the last good copy of a file.
-// holder_move_loss_test.go has the cases that run without the tag e2e.
+// This file tests strand move when a vault loses or corrupts files. A move must never delete the last good copy of a file.
+// holder_move_loss_test.go has the cases that run without the e2e tag.
 //
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
+// the content that the shop must get, or the expected error reason.
 
 // reportDataLoss makes a gate report that it has lost writes, as after a restore.
 func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -33,8 +33,8 @@ func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler
 		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 
-// If the old vault reports a loss of data, files that it lacks or has in another version must not be dropped, whether the
-// interrupted move is repeated or cancelled.
+// A move is interrupted, and the old vault then reports data loss. Whether the move is repeated or cancelled, it must keep the
+// copied files that the old vault lacks or holds in a different version.
 func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {
@@ -60,7 +60,7 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	}
 }
 
-// After the rollback, the new vault has the place, but only the files that the move had copied by then.
+// After its rollback, the new vault has the folder, but only the files that the move had copied before the snapshot.
 func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -97,7 +97,7 @@ func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 	})
 }
 
-// A move to a third vault is refused while the first move is unfinished. --abandon allows it, and keeps the old place.
+// A move to a third vault is refused while the first move is unfinished. --abandon allows it, and keeps the old folder.
 func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -111,7 +111,7 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 	})
 }
 
-// Once the holder has abandoned the old place, neither a repeat of the move nor a later move may delete it.
+// Once the holder has abandoned the old folder, neither repeating the move nor a later move may delete that folder.
 func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		d.interruptAfterDeposit(d.moveArgs()...)
@@ -144,14 +144,14 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.useWebDAVUpstream(d.newVault) // it keeps no trace of a deletion, like any vault after four days
+		d.useWebDAVUpstream(d.newVault) // like any vault after four days, it keeps no record of a deletion
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 
 		for _, p := range []*person{d.phone, d.phone, d.laptop} {
 			p.expectExit(program.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
 		}
-		d.expectPlaces(d.oldVault, 1) // it may have the last copy
+		d.expectPlaces(d.oldVault, 1) // the old folder may hold the last copy
 
 		d.phone.mustRun(append(d.moveArgs(), "--keep-deleted")...)
 		d.phone.expectExit(program.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
@@ -159,8 +159,8 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	})
 }
 
-// A gate without digests answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an
-// outage. If only one fails, it reports that file as damaged.
+// A gate without digests responds with 500 both for a damaged file and for an outage. If every read fails, the move assumes an
+// outage. If only one read fails, the move reports that file as damaged.
 func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -180,7 +180,7 @@ func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
-		failReads("missing") // all files: its storage is down
+		failReads("missing") // matches every file, as in a storage outage
 		d.laptop.expectExit(program.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
 
 		d.oldVault.intercept(nil)
@@ -189,7 +189,7 @@ func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 		d.laptop.expectExit(program.ExitRefused, "missing at the old vault Old Vault: 0-missing.", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
 
-		d.oldVault.intercept(nil) // the provider restores it
+		d.oldVault.intercept(nil) // the provider has restored the file
 		d.laptop.mustRun(d.moveArgs()...)
 		d.laptop.expectStdout("missing", "vault", "get", "purchases/0-missing")
 	})
@@ -235,7 +235,7 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 		p.upload("purchases/2026.json", "boots")
 		p.interruptMoveWhileCopying(second)
 
-		// The old vault's storage loses both files: an empty replacement deletes a file.
+		// The old vault's storage loses both files. tamperWithFiles deletes a file if the replacement is empty.
 		d.tamperWithFiles(root, "boots", "")
 		d.tamperWithFiles(root, "z", "")
 		p.expectExit(program.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
@@ -265,7 +265,7 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 		p.expectExit(program.ExitRefused, "missing at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		d.expectShopReads(g, "shoes")
 
-		d.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
+		d.tamperWithFiles(root, "flapped", "flipped") // the provider restores one file
 		p.expectExit(program.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
 		p.expectStdout("flipped", "vault", "get", "purchases/0-flipped")
 		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/1-large")

@@ -21,7 +21,7 @@ func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 		d.tamperWithFiles(root, "shoes", "sh0es")
 		p.expectExit(program.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
 
-		// A strand that fails does not stop the next one.
+		// A failure for one strand ("unknown") does not stop the command from cancelling the next.
 		p.expectExit(program.ExitRefused, "cancelled 1 move", "strand", "move", "unknown", "purchases", "--cancel", "--yes")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
+// the content that the shop must get, or the expected error reason.
 
 func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
@@ -59,7 +59,7 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 		p.expectExit(program.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
 		p.expectExit(program.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
 
-		// A move deletes the old place only with --yes.
+		// The move deletes the old folder only with --yes.
 		for _, step := range []struct {
 			wantText, yes string
 			left          int
@@ -88,7 +88,8 @@ func TestMoveIsRefusedAtGateWithoutMoves(t *testing.T) {
 	})
 }
 
-// The upstream lists a file or a folder, and always answers 404 for it.
+// The upstream lists a file or a directory, but always responds with 404 for it. The move must name it in the error, and skip it
+// with --abandon.
 func TestMoveNamesWhatUpstreamDoesNotServeAndCanLeaveItBehind(t *testing.T) {
 	for unserved, wantText := range map[string]string{
 		"/2025/":       "cannot list all of purchases/2025/",
@@ -120,7 +121,8 @@ func TestMoveNamesWhatUpstreamDoesNotServeAndCanLeaveItBehind(t *testing.T) {
 	}
 }
 
-// The cancelled move deletes its copy, but no folder, in which the upstream may hide a file.
+// A cancelled move deletes the files that it copied. It must not delete directories, because they may hold files that the
+// upstream does not list.
 func TestCancelledMoveDeletesNoFolderAtUpstream(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -159,7 +161,7 @@ func TestMoveRevokesNoGrantThatMayWorkAgain(t *testing.T) {
 		d.laptop.expectExit(program.ExitRefused, "first end it: dcann grant revoke "+string(d.grant.name), d.moveArgs()...)
 		d.expectPlaces(d.newVault, 0)
 
-		// A company that has lost its accreditation for good holds nobody back.
+		// If the company's accreditation is permanently revoked, its grant does not block the move, and ends with it.
 		d.setStatus(d.shop.ID, "revoked")
 		d.phone.expectExit(program.ExitOK, "it ends with the move", d.moveArgs()...)
 		d.phone.expectGrants("revoked")

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// sheetKey returns the public key of the sheet in a file, or "" if there is no such file.
+// sheetKey returns the public key of the recovery sheet in the named file, or "" if the file does not exist.
 func (p *person) sheetKey(name string) jws.Multikey {
 	text, err := os.ReadFile(p.file(name))
 	if err != nil {
@@ -41,7 +41,7 @@ func (p *person) history(id string) *registry.Replay {
 	return rogue.Must(history, err)
 }
 
-// expectNoFile expects that a command has not written a sheet.
+// expectNoFile checks that no recovery sheet was written to the named file.
 func (p *person) expectNoFile(name string) {
 	p.t.Helper()
 	if _, err := os.Stat(p.file(name)); err == nil {
@@ -54,7 +54,7 @@ func TestNewSheetLocksOutTheOldSheetAndItsFinder(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
 		kept := d.approve(p)
-		p.runLine("passport check %s", id) // saves a proof, so the wallet notices the finder
+		p.runLine("passport check %s", id) // saves a proof, so that the wallet detects the finder's change
 		finder := p.secondDevice(d)
 		findersGrant := d.approve(finder)
 
@@ -84,7 +84,7 @@ func TestNewSheetLocksOutTheOldSheetAndItsFinder(t *testing.T) {
 		finder.resultOf("wallet recover --yes --new-sheet ./his %s", p.file("sheet")).expect(program.ExitRefused, "use a newer sheet")
 		finder.expectNoFile("his")
 
-		// The new sheet recovers the passport elsewhere, with its file and the chosen grant.
+		// On another device, the new sheet recovers the passport and its file. Only the grant that the holder renews works again.
 		next := newPerson(t, d.address)
 		next.mustRun("wallet", "recover", "--yes", p.file("new"))
 		next.expectStdout("shoes", "vault", "get", "purchases/2026.json")
@@ -155,8 +155,8 @@ func TestNewSheetSurvivesInterruptionAtEachRequest(t *testing.T) {
 	}
 }
 
-// interruptReplacement stops a replacement at the request with this index, and repeats it. It returns false if the command
-// makes fewer requests.
+// interruptReplacement interrupts a sheet replacement at the request with the given index, and then repeats the command. If
+// handled is true, the registry processes that request first. It returns false if the command sends fewer requests.
 func interruptReplacement(t *testing.T, address, flags string, index int, handled bool) bool {
 	p := newPerson(t, address)
 	id := p.runLine("wallet init --sheet ./sheet")
@@ -185,7 +185,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	}
 	when := fmt.Sprintf("after an interruption at request %d (handled: %t)", index, handled)
 
-	// One of the two sheets works, and the holder is warned unless the new one is confirmed.
+	// One of the two sheets must work. The command must warn the holder unless it has confirmed that the new sheet works.
 	written := p.sheetKey("new")
 	first := p.history(id).InForce().Rotation[0]
 	if first != written && first != p.sheetKey("sheet") {
@@ -205,7 +205,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 		t.Errorf("%s, the replacement took %d operations: expected one", when, seq)
 	}
 
-	// The replacement is finished, so the file of its sheet cannot replace that sheet once it is lost.
+	// The replacement is finished, so --lost-sheet must not accept the same file as the new sheet again.
 	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
 
 	// The wallet has kept the keys that the passport lists.
@@ -242,7 +242,7 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 		id := p.runLine("wallet init --sheet ./sheet")
-		p.runLine("passport check %s", id) // saves a proof, so the wallet notices the tablet
+		p.runLine("passport check %s", id) // saves a proof, so that the wallet detects the tablet's change
 		p.runLine("wallet recover --wallet ./tablet --keep-keys --yes ./sheet")
 		before := p.history(id).InForce()
 
@@ -267,12 +267,12 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 
 		replacement := p.history(id).Lineage().Head
 
-		// The first key signs the next replacement, but the lost sheet can still undo both.
+		// The new sheet signs a second replacement, but the lost sheet can still undo both replacements.
 		p.resultOf("wallet recover --yes --undo none --new-sheet ./third ./new").expect(program.ExitOK, "is not final until")
 		p.resultOf("wallet recover --yes --undo none ./sheet").expect(program.ExitRefused, "does not undo that", "!cannot recover it")
 		p.resultOf("wallet recover --yes --undo %s ./sheet", replacement).expect(program.ExitOK, "were undone")
 
-		// A passport without a sheet gets one, and no key can undo that.
+		// Add a sheet to a passport that has none. No key can undo that change.
 		p.runLine("key new --out ./only")
 		bare := p.runLine("passport create --rotation ./only")
 		p.env = []string{"DCANN_WALLET=" + p.file("bare")}
@@ -296,7 +296,7 @@ func TestRecoverWarnsOfKeyAboveTheSheet(t *testing.T) {
 		rotation := p.history(id).InForce().Rotation
 		p.runLine("passport rotate --yes --rotation %s,%s,%s", thief, rotation[0], rotation[1])
 
-		// With --undo none, the key stays as it does after the recovery window.
+		// With --undo none, the thief's key stays listed, as it would once the recovery window has passed.
 		p.resultOf("wallet recover --yes --undo none ./sheet").expect(program.ExitOK, "the key "+thief+" outranks", "--new-sheet", "72 hours")
 		p.resultOf("wallet recover --yes --undo none --new-sheet ./new ./sheet").
 			expect(program.ExitOK, "is not final until", "whoever has the key "+thief)
@@ -318,7 +318,7 @@ func TestRecoverWithYesNeedsUndo(t *testing.T) {
 		for _, flags := range []string{"", " --keep-keys", " --new-sheet " + p.file("new")} {
 			p.resultOf("wallet recover --yes %s%s", thief.file("sheet"), flags).
 				expect(program.ExitUsage, command+flags+" --undo none", "including a thief's",
-					command+strings.TrimSuffix(flags, " --keep-keys")+" --undo "+published) // an undo keeps no device unasked
+					command+strings.TrimSuffix(flags, " --keep-keys")+" --undo "+published) // the suggested undo omits --keep-keys
 		}
 		if head := string(thief.history(id).Lineage().Head); head != published {
 			t.Fatalf("a refused recovery has signed %s", head)

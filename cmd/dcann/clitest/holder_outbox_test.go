@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestRetryAfterLostResponseWritesOnce loses the answer of each writing command, and repeats the command as the error
-// says. Nothing is done twice, and the second run prints the result of the first.
+// TestRetryAfterLostResponseWritesOnce drops the response to each command that writes, and repeats the command as its error
+// advises. The retry must not write again, and must print the result of the first run.
 func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -48,7 +48,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		twice("org", "update", "--yes", "--key", p.file("vault"), "--name", "Vault Two", vault)
 		twice("org", "deactivate", "--yes", "--key", p.file("vault"), vault)
 
-		// A passport may be erased only after the recovery window, so this takes a registry with a short one.
+		// A passport can be erased only after the recovery window, so use a registry with a short window.
 		const window = time.Second
 		address, _ = devNode(t, func(c *node.Config) { c.RecoveryWindow = window })
 		p = newPerson(t, address, "safe")
@@ -66,7 +66,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	})
 }
 
-// loseResponseAndRetry loses the answer of a command, repeats the command, and returns what the second run prints.
+// loseResponseAndRetry runs a command and drops its response. It then repeats the command, and returns the second run's stdout.
 func (p *person) loseResponseAndRetry(args ...string) string {
 	p.t.Helper()
 	p.interceptPosts(dropResponse)
@@ -92,8 +92,7 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	return output
 }
 
-// TestRetryOfSupersededWrite repeats commands whose answers were lost, after the registry has taken newer
-// changes.
+// TestRetryOfSupersededWrite repeats commands whose responses were lost, after the registry has accepted newer changes.
 func TestRetryOfSupersededWrite(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -112,7 +111,8 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 
-		// A superseded status is signed again. The commands in between use another outbox, as on another machine.
+		// Retrying a superseded status change signs it again. The commands in between use a different outbox, as if on another
+		// machine.
 		status := []string{"org", "status", "--yes", "--accreditation-key", accreditation, vault, "--outbox"}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 		suspend := lost(append(status, p.dir, "--status", "suspended")...)
@@ -123,7 +123,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 
-		// So is a superseded withdrawal.
+		// Retrying a superseded withdrawal also signs it again.
 		alice := p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
 		digest := p.mustRun("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
 		of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
@@ -134,7 +134,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
-		// An operation that a recovery has undone is refused at the first retry, and done again only at the second.
+		// If a recovery has undone the operation, the first retry is refused. Only the second retry performs it again.
 		end := lost("passport", "deactivate", "--yes", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
 		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
@@ -150,8 +150,8 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 	})
 }
 
-// Repeating a status does not block the next one. If the repetition were dated ahead of the clock, the next status
-// would be rejected as older.
+// Setting an organisation's status repeatedly must not block the next status change. If a repeat were timestamped ahead of the
+// clock, the registry would reject the next status as older.
 func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -166,8 +166,8 @@ func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 	})
 }
 
-// The outbox is a file that holds a signed write until the registry has answered. These cases check when it is kept,
-// reused and removed.
+// The outbox is a file that holds a signed write until the registry has responded. These cases check when it is kept, reused and
+// removed.
 func TestOutboxRetention(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){
@@ -192,7 +192,7 @@ func TestOutboxRetention(t *testing.T) {
 	}
 }
 
-// The outbox must hold a write before it is sent, and the error in JSON must say how to retry.
+// A write must be saved in the outbox before it is sent, and the JSON error must say how to retry.
 func testSavedBeforeSending(t *testing.T, p *person) {
 	var sent atomic.Int32
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -252,7 +252,7 @@ func testInterruptedWrite(t *testing.T, p *person) {
 	}
 }
 
-// An entry that is too old for the registry is replaced by a newly signed one.
+// An outbox entry that is too old for the registry to accept is replaced by a newly signed one.
 func testExpiredEntry(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	p.interceptPosts(dropRequest)
@@ -304,7 +304,7 @@ func testConcurrentCommands(t *testing.T, p *person) {
 	}
 }
 
-// While a key's outbox holds an unanswered write, other commands with that key are refused.
+// While a key's outbox holds an unacknowledged write, other commands with that key are refused.
 func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a")+","+p.file("b"))
 	p.interceptPosts(dropResponse)
@@ -317,12 +317,12 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
 
-	p.mustRun("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox
+	p.mustRun("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // key b has its own outbox
 	p.mustRun(first...)
 	p.mustRun("passport", "deactivate", "--yes", "--key", p.file("a"), id)
 }
 
-// If a key file has changed, the same command line must not send the old entry.
+// If a key file has changed, repeating the same command line must not send the old outbox entry.
 func testReplacedKeyFile(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--key", p.file("a"), "--rotation", p.file("a") + "," + p.file("b")}
 	p.interceptPosts(dropRequest)
@@ -338,7 +338,7 @@ func testReplacedKeyFile(t *testing.T, p *person) {
 	}
 }
 
-// If the result cannot be printed, the entry stays, so that a retry prints the same passport.
+// If the result cannot be printed, the outbox entry stays, so that a retry prints the same passport.
 func testUnwritableStdout(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	var stderr bytes.Buffer
@@ -373,7 +373,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 	}
 }
 
-// A write that the registry refuses, here for a wrong key, leaves the outbox.
+// A write that the registry rejects, here because of a wrong key, is removed from the outbox.
 func testPermanentRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	code, _, stderr := p.run(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)
@@ -382,14 +382,14 @@ func testPermanentRefusal(t *testing.T, p *person) {
 	}
 }
 
-// testQuotaRefusal checks that an object refused by a quota at its only try leaves the outbox. If an earlier answer
-// was lost, the object stays, because the registry may have taken it.
+// testQuotaRefusal checks that a write is removed from the outbox if a quota rejects its first attempt. If an earlier attempt's
+// response was lost, the write stays, because the registry may have accepted it.
 func testQuotaRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	update := []string{"passport", "update", "--key", p.file("a"), "--grant-key", p.file("c"), id}
 	quota := func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 		w.Header().Set("Content-Type", wire.TypeProblem)
-		w.Header().Set("Retry-After", "3600") // longer than any --retry: the command ends at once
+		w.Header().Set("Retry-After", "3600") // longer than any --retry, so the command fails at once
 		w.WriteHeader(http.StatusTooManyRequests)
 		fmt.Fprint(w, `{"type":"about:blank","status":429,"detail":"3 an hour"}`)
 	}
@@ -409,7 +409,8 @@ func testQuotaRefusal(t *testing.T, p *person) {
 	}
 }
 
-// testNonRegistryResponse checks that an answer from another web server does not make the command sign a second object.
+// testNonRegistryResponse checks that a response from a web server that is not a registry does not make the command sign a second
+// write.
 func testNonRegistryResponse(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	p.interceptPosts(dropResponse)

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withoutStrand removes a strand from the registry's list of a holder's private strands.
+// withoutStrand returns an interceptor that removes a strand from the registry's list of a holder's private strands.
 func withoutStrand(t *testing.T, id string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) {
@@ -73,7 +73,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`granted +1 strand .*\n +purchases +at Vault One`, "passport", "show", h.id)
 	h.expectStdoutMatches(`strand purchases added at Vault One \(granted\)`, "passport", "history", h.id)
 
-	// Without a key, or with only a grant key, the strand stays hidden.
+	// Without a key, or with only a grant key, the private strand is not shown.
 	public := h.mustRun("resolve", h.id) + h.mustRun(h.onNewDevice("passport", "show", h.id)...)
 	if strings.Contains(public, "purchases") {
 		t.Errorf("others see the strand:\n%s", public)
@@ -83,7 +83,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`private strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
 	h.expectExit(program.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
 
-	// With a rotation key, a new device can list and remove it.
+	// With a rotation key, a new device can list and remove the strand.
 	h.expectStdoutMatches(`\npurchases +Vault One +granted`, h.onNewDevice("strand", "list", "--key", h.file("safe"), h.id)...)
 
 	var shown struct {
@@ -106,7 +106,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
-// A passport pads its strands with decoys to 8 digests. Four new keys, each adding a strand, must not make it grow.
+// A passport's record is filled up to 8 digests with decoys. Adding four strands, each with a new rotation key, must not increase
+// that number.
 func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)
@@ -118,9 +119,10 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`has 8 digests.*\n +granted +5 strands`, h.onNewDevice("passport", "show", "--key", h.file("safe"), h.id)...)
 }
 
-// If the registry hides a strand from its holder, the wallet must not take its digest for a decoy and overwrite it.
+// If the registry withholds a strand from its holder, the wallet must not mistake the strand's digest for a decoy and overwrite
+// it.
 func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
-	for n := range 3 { // a device that does not know the strand takes padding first
+	for n := range 3 { // a device that does not know the strand uses up decoys first
 		h.interceptPosts(withoutStrand(t, "purchases"))
 		h.mustRun(h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), "safe")...)...)
 	}

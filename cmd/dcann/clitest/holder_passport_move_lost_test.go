@@ -12,7 +12,7 @@ import (
 func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
-		e.do("xa", "update --key ./phone --grant-key ./online") // so the repeated move has a shorter history
+		e.do("xa", "update --key ./phone --grant-key ./online") // makes the lost history longer than the repeated one
 		e.do("xa", "move --key ./phone --to xb")
 		e.do("xb", replacePhone)
 		e.do("xb", "move --key ./next --to xc")
@@ -23,7 +23,7 @@ func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
 			e.expectExit(1, advice, e.in("xa", command)...)
 		}
 
-		// The removed key counts no more as soon as the transfer is signed.
+		// As soon as the transfer is signed, lookups stop showing the removed key.
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./safe --to xb --wait 0")...)
 		e.expectFound("xa")
 
@@ -50,7 +50,8 @@ func TestMoveLostByOldCountryIsRepeatedAfterTheft(t *testing.T) {
 		e.expectFound("xb")
 		e.do("xb", "check")
 
-		// A wallet that knows only the restored history reports the other one as news, and blames no registry.
+		// A wallet that has seen only the restored history reports the other history as a change by another device, and not as a
+		// registry's fault.
 		e.expectExit(1, "changed, but not by this wallet", e.in("xb", "check --wallet ./laptop")...)
 		e.do("xb", "check --wallet ./laptop --accept")
 	})
@@ -80,14 +81,15 @@ func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
 		e.restore("xa")
 		e.restore("xb")
 
-		// The wallet takes no note of a repeated transfer, so she confirms it.
+		// The wallet does not record a repeated transfer as its own change, so the holder must confirm it with check --accept.
 		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --yes --key ./safe --to xb")...)
 		e.do("xb", "check --accept")
 		e.expectFound("xb")
 	})
 }
 
-// A holder whose keys are in a browser, or on a device that the backup lacks, has only her sheet.
+// The recovery sheet must be enough to repeat the move. A holder has nothing else if the keys are in a browser, or on a device
+// that was added after the backup.
 func TestMoveLostByOldCountryIsRepeatedWithSheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
@@ -118,7 +120,8 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 	})
 }
 
-// The backup has the transfer, so the country closes the passport again, with another salt.
+// The backup contains the transfer but not its closing, so the restored country closes the passport a second time, with a
+// different salt.
 func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
@@ -129,7 +132,7 @@ func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
 		e.restore("xa")
 		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 
-		// The second closing is older than the next log, and must still be excused.
+		// After another restore, the second closing predates the country's new log. Lookups must still tolerate it.
 		e.backUp("xa")
 		e.restore("xa")
 		e.expectFound("xb")
@@ -170,9 +173,10 @@ func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
 		e.do("xb", "move --key ./next --to xa")
 		e.restore("xa")
 
-		// The key that she removed abroad counts in the restored record, but it repairs nothing.
+		// The key that the holder removed abroad is valid again in the restored record, but an update signed with it must not
+		// pass for a repair.
 		e.do("xa", "update --wallet ./stolen --key ./phone --grant-key ./thief")
-		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)
 
 		e.do("xa", "repair --key ./safe")
@@ -189,7 +193,7 @@ func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
 		e.mustRun(resolve...)
 		e.do("xb", "move --key ./phone --to xa")
 		e.restore("xa")
-		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)
 
 		e.do("xa", "repair --key ./phone")
@@ -197,7 +201,8 @@ func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
 	})
 }
 
-// The country that the thief chooses was never restored.
+// A restore of xa loses the passport's return there, and so revives a removed key. A thief uses that key to move the passport to
+// xc, which was never restored. A resolver that saw the lost history must still reject the record.
 func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
@@ -209,9 +214,9 @@ func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
 		e.restore("xa")
 
 		e.do("xa", "move --wallet ./stolen --key ./phone --to xc")
-		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)
-		e.expectExit(1, "has lost it in a restore", resolve...) // now with a cached answer from xc
+		e.expectExit(1, "has lost it in a restore", resolve...) // again, with xc's response cached
 
 		e.do("xc", replacePhone+" --wallet ./spare")
 		time.Sleep(time.Minute)
@@ -234,7 +239,7 @@ func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
 
 		e.do("xb", "check --accept")
 		e.do("xb", replacePhone)
-		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		time.Sleep(time.Minute) // let the cached response expire
 		e.expectStdoutContains("xb.example/xb", resolve...)
 		e.do("xb", "move --key ./next --to xc")
 	})

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestMovesSurviveRestoresInManyRuns has further runs of TestMovesSurviveRestores.
+// TestMovesSurviveRestoresInManyRuns repeats TestMovesSurviveRestores with 12 more random sequences.
 func TestMovesSurviveRestoresInManyRuns(t *testing.T) {
 	t.Parallel()
 	for run := uint64(1); run <= 12; run++ {
@@ -15,8 +15,8 @@ func TestMovesSurviveRestoresInManyRuns(t *testing.T) {
 	}
 }
 
-// This journey needs the real clock. In virtual time a restored leader's first two entries fall into one millisecond. The new
-// log then gets a random epoch in the future, and resolvers do not compare that with the time of a closing.
+// This test needs the real clock. In virtual time, a restored leader's first two entries fall into the same millisecond. The new
+// log then gets a random timeline number in the future, which resolvers do not compare with the time of a closing.
 func TestMoveSurvivesRestoreThatLosesItsClosing(t *testing.T) {
 	t.Parallel()
 	j := newJourney(t)

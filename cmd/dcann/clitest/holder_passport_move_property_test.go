@@ -2,17 +2,17 @@ package clitest
 
 import "testing"
 
-// TestMovesSurviveRestores mixes moves, returns, changes of keys, backups and restores in three countries. After each restore the
-// holder repairs what was lost, as the manual says. Then new readers must find her present keys, and so must readers who last saw
-// her at any earlier step. A move must be refused if, and only if, a restore has left its destination with other entries than
-// the passport's history has. The second tier makes more runs, and SEED chooses others.
+// TestMovesSurviveRestores plays a random mix of moves, returns, key changes, backups and restores in three countries. After each
+// restore, the holder repairs the loss as the manual describes. New readers must then find the holder's current keys, and so must
+// readers who last resolved the passport at any earlier step. A move must be refused if and only if a restore has left the
+// destination with entries that differ from the passport's history. The e2e tests add more runs, and SEED selects different ones.
 //
 // The runs exclude these situations, which the holder cannot always repair:
-//   - The passport was made after the recovery point.
+//   - The passport was created after the recovery point.
 //   - A restore falls between a transfer and its arrival.
 //   - A country loses the closing of a transfer, and also the passport's return.
-//   - A country loses an arrival, and the country that the passport came from has since purged it, or has taken it back.
-//   - A second restore loses a change from before the repairs of the first. See TestMoveLostByBothCountriesIsRepeated for one.
-//   - The holder has replaced her strongest key since the backup, or uses a wallet that has not seen her last change.
-//   - She repairs with a weaker key. That reaches only readers who last saw the keys of the backup, or her present ones.
+//   - A country loses an arrival, and the previous country has since purged the passport, or the passport has returned there.
+//   - A second restore loses a change made before the first was repaired. TestMoveLostByBothCountriesIsRepeated covers one case.
+//   - The holder has replaced the strongest key since the backup, or uses a wallet that has not seen the last change.
+//   - The holder repairs with a weaker key. That works only for readers who last saw the backup's keys or the current keys.
 func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }

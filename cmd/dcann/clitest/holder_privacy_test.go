@@ -27,7 +27,8 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 		p.runLine("strand edit purchases --visibility granted")
 		p.expectGrants("live", "revoked")
 
-		// An undo makes the strand private, and leaves its open grant behind. So did the wallets of 0.20.0.
+		// An undo makes the strand private without revoking its open grant, as wallets of release 0.20.0 also did. Making the
+		// strand public again must not revive that grant.
 		open()
 		p.runLine("wallet recover --yes --keep-keys --undo %s --wallet ./other ./sheet", p.history(id).Lineage().Head)
 		p.expectGrants("live", "revoked", "strand-gone")
@@ -78,7 +79,7 @@ func TestMoveAbroadPublishesNoPrivateStrandUnasked(t *testing.T) {
 		host := e.runLine("org create --rotation ./next --sign-key ./online --name Host --role provider --endpoint https://host.example/")
 		e.runLine("org status --accreditation-key ./xa/accreditation.pem --status active %s", host)
 
-		// move gives a new passport a private strand, and returns the command that moves it.
+		// move creates a passport with a private strand, and returns its identifier and the command line that moves it abroad.
 		move := func(isAccepted bool) (id, line string) {
 			id = e.runLine("passport create --rotation ./safe --id health --provider %s --path h", host)
 			if isAccepted {
@@ -95,7 +96,7 @@ func TestMoveAbroadPublishesNoPrivateStrandUnasked(t *testing.T) {
 			}
 		}
 
-		_, line := move(false) // as behind a gate
+		_, line := move(false) // no acceptance, as for a private strand behind a gate
 		e.runLine("%s", line)
 		expectAcceptances(0)
 

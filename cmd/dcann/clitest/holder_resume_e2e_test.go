@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// peakMemory returns the most resident memory that a running process has had, in kB.
+// peakMemory returns the peak resident memory of a running process, in kB.
 func peakMemory(pid int64) (kB int64) {
 	_, rest, _ := strings.Cut(textOf(fmt.Sprintf("/proc/%d/status", pid)), "VmHWM:")
-	_, _ = fmt.Sscan(rest, &kB) // the caller refuses 0
+	_, _ = fmt.Sscan(rest, &kB) // a failure yields 0, which the caller rejects
 	return kB
 }
 

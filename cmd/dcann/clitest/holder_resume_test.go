@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// withoutDigest makes a response look like one for a file at an upstream.
+// withoutDigest removes the digest header, as in a gate's response for a file that is stored at an upstream.
 func withoutDigest(h http.Header) { h.Del(vault.HeaderDigest) }
 
 // withWeakETag makes a response look like one from a compressing proxy.
@@ -47,7 +47,7 @@ func TestDownloadsResume(t *testing.T) {
 		// Without a digest, a download resumes only if the file was not written just now.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
-		p.expectExit(program.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
+		p.expectExit(program.ExitUnavailable, "cut off", get...) // the ETag could miss a second write in the same second
 		time.Sleep(2 * time.Second)
 		expectDownload(upstream.serve)
 		expectDownload((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
@@ -67,7 +67,7 @@ func TestDownloadsResume(t *testing.T) {
 			}
 		}}).serve)
 
-		// The connection breaks within the header.
+		// The connection breaks in the middle of the response header.
 		var headerCut atomic.Bool
 		expectDownload(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/scan") && !headerCut.Swap(true) {
@@ -163,7 +163,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 		d.check(os.Mkdir(p.file("docs"), 0o700))
 		p.upload("purchases/docs/scan", "earlier")
 
-		const size = 1<<20 + 1 // so that the client waits for 100 Continue
+		const size = 1<<20 + 1 // large enough that the client waits for 100 Continue
 		written := time.Unix(1e9, 0)
 		for name, change := range map[string]struct {
 			size     int
@@ -194,7 +194,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 			p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 		}
 
-		// The same holds if standard input fails midway.
+		// The stored version must also survive if standard input fails midway.
 		var output strings.Builder
 		args := []string{"vault", "put", "purchases/docs/scan", "-", "--wallet", p.file("wallet")}
 		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &output, &output, nil)

@@ -17,15 +17,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Tests of listing and revoking grants.
-// holder_revoke_test.go has the cases that run without the tag e2e.
+// This file tests listing and revoking grants. holder_revoke_test.go has the cases that run without the e2e tag.
 //
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
-// get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must get, or the
+// expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
-// Looking up a company would tell the registry whom the holder deals with. So listing and renewing grants must not do that,
-// unless --check asks for it.
+// Looking up a company would reveal to the registry which companies the holder deals with. Listing and renewing grants must
+// therefore make no such lookup, except with --check.
 func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -96,7 +95,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs, gate.RestoreOptions{})
 		d.check(err)
 		d.start(v)
-		<-nextSecond // a second deposit then has another receipt
+		<-nextSecond // so that a second deposit gets a different receipt
 
 		// Grants from before the backup are paused, and later ones are missing.
 		p.expectGrants("missing", "missing", "missing", "paused", "revoked")
@@ -109,7 +108,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
 		d.expectShopReads(kept, "shoes")
 		d.expectShopReads(later, "shoes")
-		d.expectShopReads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
+		d.expectShopReads(revoked, "revoked") // the wallet saw it paused, and revoked it again
 
 		// Missing grants can be revoked too. The one whose strand the vault has lost is "dropped".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))

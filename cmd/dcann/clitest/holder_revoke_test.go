@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
-// of all grants, in alphabetical order.
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
+// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
+// grants, in alphabetical order.
 
-// A renewal or a move replaces a grant with a successor. Revoking the old grant by its name must end the successor too.
+// A renewal or a move replaces a grant with a successor. Revoking the old grant by its ID must end the successor too.
 func TestRevokingEndsTheSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -28,13 +28,13 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		p, _ := d.addHolder(first)
 		phone := p.secondDevice(d)
 
-		// The successor from a renewal.
+		// Case 1: a renewal created the successor.
 		renewed := d.approve(p)
 		p.mustRun("grant", "renew", "--yes", string(renewed.name))
 		p.mustRun("grant", "revoke", string(renewed.name))
 		d.expectShopReads(renewed, "revoked")
 
-		// The successor from an interrupted move.
+		// Case 2: an interrupted move created the successor.
 		halfMoved := d.approve(p)
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
 		p.expectExit(program.ExitUnavailable, "but the old grant may not have ended yet",
@@ -42,13 +42,13 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		first.intercept(nil) // back to normal service
 		p.mustRun("grant", "revoke", string(halfMoved.name))
 
-		// The renewed grant is "replaced". Its successor, the half-moved grant and that one's successor are revoked.
+		// The renewed grant is "replaced". The other three are revoked: its successor, halfMoved, and halfMoved's successor.
 		p.expectGrants("replaced", "revoked", "revoked", "revoked")
 		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 
-		// A successor at another vault, which the revoking device has never seen.
+		// Case 3: the successor is at another vault, and the revoking device has never seen it.
 		moved := d.approve(p)
-		phone.mustRun("grant", "list") // it never sees the successor
+		phone.mustRun("grant", "list") // the phone syncs before the successor exists
 		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
 		first.intercept(badGateway)
 		phone.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
@@ -58,7 +58,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 	})
 }
 
-// A vault that merely lists a grant as ended is not believed: the wallet still revokes that grant.
+// The wallet does not trust a vault that lists a grant as ended without a receipt, and still revokes that grant.
 func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -76,14 +76,15 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 		p.mustRun("grant", "revoke", string(d.shop.ID))
 		d.expectShopReads(g, "revoked")
 
-		// The vault still lies. Removing the strand must revoke its grant all the same.
+		// The vault still lists live grants as ended. Removing the strand must revoke its grant anyway.
 		g = d.approve(p)
 		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
 		d.expectShopReads(g, "revoked")
 	})
 }
 
-// A gate that starts before its disk is mounted knows nobody, and later has all grants again.
+// A gate that starts before its disk is mounted has no customers, but has all its grants again after the next start. A revocation
+// in between must fail, and be completed later.
 func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -100,7 +101,7 @@ func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 		p.expectGrants("revoked")
 		d.expectShopReads(g, "revoked")
 
-		// The way out works while the gate stays empty.
+		// The workaround that the error suggests, removing the strand, works while the gate stays empty.
 		g = d.approve(p)
 		d.restartEmpty(v, func(*gate.Config) {})
 		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
@@ -108,7 +109,8 @@ func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 	})
 }
 
-// An erased customer has no folders either, but the gate knows that it has revoked the grants.
+// An erased customer has no folders, just as at an empty gate. But this gate has revoked the grants itself, so the revocation
+// succeeds.
 func TestRevocationSucceedsAfterErase(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -131,7 +133,7 @@ func TestExpiredGrantCannotBeRenewed(t *testing.T) {
 		p, _ := d.addHolder(v)
 		g := d.approve(p, "--days", "1")
 
-		// A day of heartbeats, checkpoints and the gate's routine jobs would take minutes.
+		// Stop the servers, because simulating a day of heartbeats, checkpoints and gate maintenance would take minutes.
 		stop()
 		v.gate.Load().Close()
 		time.Sleep(25 * time.Hour)
@@ -139,7 +141,7 @@ func TestExpiredGrantCannotBeRenewed(t *testing.T) {
 			c.Data = filepath.Dir(accreditation)
 			c.HTTP = strings.TrimPrefix(address, "http://")
 		})
-		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // it needs a recent seal
+		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // wait for a fresh checkpoint
 		d.start(v)
 
 		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))

@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Tests of vault export, vault undelete and passport close when a vault has lost files, or changes meanwhile.
-// holder_rollback_test.go has the cases that run without the tag e2e.
+// This file tests vault export, vault undelete and passport close when a vault has lost files or is changed concurrently.
+// holder_rollback_test.go has the cases that run without the e2e tag.
 //
-// The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the
-// main export, and then in the extra archive that keeps a conflicting version, if one is expected.
+// The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the main
+// export, and then in the extra archive that keeps a conflicting version, if one is expected.
 
 // An export must not overwrite an earlier one that has data which the vault has lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
@@ -54,13 +54,13 @@ func TestIncompleteExportIsSavedOnlyIfItHasNewData(t *testing.T) {
 		d.laptop.upload("purchases/other", "other")
 		path := d.export()
 
-		// These incomplete exports have nothing that the existing one lacks, so they are discarded.
+		// These incomplete exports contain nothing that the existing export lacks, so they are discarded.
 		d.oldVault.intercept(badGateway)
 		d.expectExport(program.ExitUnavailable, "shoes")
 		d.oldVault.failRequests(http.MethodGet, "/other")
 		d.expectExport(program.ExitUnavailable, "shoes")
 
-		// These have a file that is damaged or outdated in the existing one.
+		// These incomplete exports are saved, because they contain a file that is damaged or outdated in the existing export.
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
 		d.laptop.expectExit(program.ExitUnavailable, "has 1 file of", "vault", "export", damaged)
 		d.laptop.upload("purchases/2026.json", "boots")
@@ -75,14 +75,14 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectExport(program.ExitOK, "shoes")
 
-		// The wallet knows of its own deletion, so the export may drop the file.
+		// The wallet deleted the file itself, so the export may drop it.
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 		d.expectExport(program.ExitOK, "")
 
-		// A file that vanishes behind the gate's back stays in the export.
+		// A file that disappears from the upstream without the gate's knowledge stays in the export.
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.expectExport(program.ExitOK, "boots")
-		d.tamperWithFiles(root, "boots", "") // all that the upstream had
+		d.tamperWithFiles(root, "boots", "") // deletes the upstream's only file
 		d.expectExport(program.ExitRefused, "boots", "")
 		d.laptop.upload("purchases/other", "other")
 		d.expectExport(program.ExitOK, "", "boots")
@@ -90,7 +90,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 	})
 }
 
-// If a file was edited behind the gate, the export saves only its old version in an extra archive.
+// If a file was edited directly at the upstream, the extra archive holds only that file's old version, and no other files.
 func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -158,7 +158,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 		d.laptop.retryUntilSuccess(1, undelete...)
 		has("shoes")
 
-		// This undelete takes effect, but is never retried. It must not confuse a later one.
+		// This undelete takes effect, but loses its response and is never retried. It must not affect a later undelete.
 		d.laptop.expectExit(program.ExitUnavailable, "again", undelete...)
 		d.oldVault.intercept(nil)
 		has("trash")
@@ -169,7 +169,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	})
 }
 
-// At a gate that keeps no versions, undelete would destroy the current file. The holder must delete that first.
+// At a gate that keeps no old versions, undelete would destroy the current file, so the holder must delete that file first.
 func TestUndeleteOverwritesNoFileAtGateWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -186,7 +186,7 @@ func TestUndeleteOverwritesNoFileAtGateWithoutTrash(t *testing.T) {
 	})
 }
 
-// failRequests answers 502 to requests with this method whose path contains part.
+// failRequests makes the vault respond with 502 to requests that have the given method and a path that contains part.
 func (v *testVault) failRequests(method, part string) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path, part) {

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault.
 
-// backdate makes the files of an upstream an hour older, so that the next change gives them a later time.
+// backdate makes an upstream's files an hour older, so that the next change gives them a later modification time.
 func (d *deployment) backdate(root string) {
 	paths, _ := filepath.Glob(filepath.Join(root, "s", "*", "*"))
 	for _, path := range paths {
@@ -33,19 +33,20 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.backdate(root)
 		d.expectExport(program.ExitOK, "boots")
 
-		// tamperWithFiles plays the restore. The export gets "shoes", and saves "boots" in an extra archive, only once.
+		// tamperWithFiles simulates the restore. The next export contains "shoes", and saves "boots" in an extra archive. The
+		// export after that writes no extra archive.
 		d.tamperWithFiles(root, "boots", "shoes")
 		d.expectExport(program.ExitOK, "shoes", "boots")
 		d.expectExport(program.ExitOK, "shoes")
 
-		// The version from behind the gate is saved too when an upload replaces it.
+		// The restored version is also archived when an upload replaces it.
 		d.phone.upload("purchases/2026.json", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")
 		d.laptop.upload("purchases/2026.json", "laces")
-		d.expectExport(program.ExitOK, "laces") // changes through the gate leave nothing behind
+		d.expectExport(program.ExitOK, "laces") // ordinary uploads cause no extra archive
 
-		// A restore also counts if it follows an upload that was never exported.
+		// A restore is also detected if it follows an upload that was never exported.
 		d.phone.upload("purchases/2026.json", "soles") // the restore undoes this write too
 		d.tamperWithFiles(root, "soles", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "laces")
@@ -53,7 +54,7 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.phone.upload("purchases/2026.json", "heels")
 		d.expectExport(program.ExitOK, "heels", "clogs")
 
-		// It also counts if an upload follows it before the next export.
+		// A restore is also detected if an upload follows it before the next export.
 		d.tamperWithFiles(root, "heels", "old clogs")
 		d.phone.upload("purchases/2026.json", "old clogs, edited") // the holder has not noticed the restore
 		d.expectExport(program.ExitOK, "old clogs, edited", "heels")

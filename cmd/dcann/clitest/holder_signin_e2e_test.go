@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Tests of repeated requests and sign-ins from one company.
-// holder_signin_test.go has the cases that run without the tag e2e.
+// This file tests repeated requests and sign-ins from one company. holder_signin_test.go has the cases that run without the e2e
+// tag.
 //
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it. expectGrants
-// takes the statuses of all grants, in alphabetical order.
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
+// expectGrants takes the statuses of all grants, in alphabetical order.
 
 // Approving or revoking one grant must remind the holder of the company's other grants.
 func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
@@ -55,10 +55,11 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 
 		var last grant.Name
 
-		// signIn approves a request for the months since asked. It expects a grant since want, which is new only if wantNew is set.
+		// signIn approves a request for the records since the month asked. It checks that the grant starts at the month want, and
+		// that the grant is new if and only if wantNew is set.
 		signIn := func(asked, want string, wantNew bool, flags ...string) {
 			t.Helper()
-			time.Sleep(2 * time.Second) // a grant's time is in seconds
+			time.Sleep(2 * time.Second) // grant timestamps are in whole seconds
 			link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 				a.SignIn = true
 				a.Shapes = []string{"purchase"}
@@ -83,8 +84,8 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 		signIn("2024-01", "2024-06", true, "--since", "2024-06")
 		signIn("2024-01", "2024-06", false)
 
-		// An empty month asks for all records.
-		signIn("", "2024-06", true) // the months that the holder has left out stay out
+		// An empty Since requests the records of all months.
+		signIn("", "2024-06", true) // the months that the holder excluded stay excluded
 		signIn("", "2024-06", false)
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A repeated sign-in reuses its grant until the holder adds a strand (a folder of data) of a class that the shop asks for. A
-// strand that the holder has once left out stays out.
+// A repeated sign-in reuses its grant until the holder adds a strand of a class that the shop requests. A strand that the holder
+// has excluded once stays excluded.
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -26,10 +26,10 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		const pd = dpv.PersonalDataPrefix
 		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
 
-		// signIn approves the shop's sign-in, expects a grant for the strands in want, and returns its name.
+		// signIn approves the shop's sign-in, checks that the grant covers exactly the strands in want, and returns the grant ID.
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
-			time.Sleep(2 * time.Second) // a grant's time is in seconds
+			time.Sleep(2 * time.Second) // grant timestamps are in whole seconds
 			link := d.requestLink(func(a *grant.Ask, signer *grant.Signer) {
 				*signer = by
 				a.SignIn = true
@@ -60,14 +60,14 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 			t.Errorf("after leaving out a strand: got grant %s: expected %s to be reused", again, old)
 		}
 
-		// A new matching strand gives a wider grant.
+		// After the holder adds a matching strand, the next sign-in creates a wider grant.
 		add("email", "EmailAddress", first)
 		wider := signIn("email name")
 		if again := signIn("email name"); again != wider {
 			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
 		}
 
-		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
+		classes = append(classes, pd+"TelephoneNumber") // no grant covers this class; "home" still stays excluded
 		signIn("email name")
 
 		// A new matching strand at the second vault gets a grant of its own.

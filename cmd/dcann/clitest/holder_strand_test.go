@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// TestRegistryCannotSwapStrands asks a registry that gives each of two strands the id of the other. A vault
-// that accepts a strand by its id must not sign for the other one.
+// TestRegistryCannotSwapStrands uses a dishonest registry that swaps the IDs of two strands in its responses. A provider that
+// accepts a strand by its ID must not sign an acceptance for the other strand.
 func TestRegistryCannotSwapStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -74,7 +74,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			expectNothingSent := func() {
 				t.Helper()
 				p.interceptPosts(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
-				// The wallet directory is a file, so the wallet can keep nothing.
+				// The wallet path is a regular file, so the wallet cannot save anything.
 				code, _, stderr := p.run(t.Context(), append(command, "--wallet", p.file("vault"))...)
 				if code != program.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 					t.Errorf("%s: exit code %d, %s: expected to be told that nothing is sent", name, code, stderr)
@@ -82,7 +82,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			}
 			expectNothingSent()
 
-			// The registry takes the operation, but its response is lost.
+			// The registry accepts the operation, but the response is lost.
 			p.interceptPosts(dropResponse)
 			_, _, stderr := p.run(t.Context(), command...)
 			expectNothingSent()

@@ -15,24 +15,24 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Tests of grants whose fate the wallet does not know, because a request was delayed or a vault was restored.
-// holder_unanswered_test.go has the cases that run without the tag e2e.
+// This file tests grants whose status the wallet does not know, because a request was delayed or a vault was restored.
+// holder_unanswered_test.go has the cases that run without the e2e tag.
 //
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it. expectGrants
-// takes the statuses of all grants, in alphabetical order.
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
+// expectGrants takes the statuses of all grants, in alphabetical order.
 
-// A renewal times out, and reaches the gate only after the holder's next command. That command must prevail.
+// A renewal times out, and reaches the gate only after the holder's next command. The later command must take precedence.
 func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
 			then  []string // the next subcommand of dcann grant
-			wants []string // the statuses of all grants in the end
+			wants []string // the final statuses of all grants
 		}{
 			// Revoking ends the grant and its delayed successor.
 			{[]string{"revoke"}, []string{"revoked", "revoked"}},
-			// The same renewal again makes no second successor.
+			// Repeating the same renewal does not create a second successor.
 			{[]string{"renew", "--yes"}, []string{"live", "replaced"}},
 			// A different renewal revokes the delayed one.
 			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
@@ -45,7 +45,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil) // back to normal service
 
-			time.Sleep(2 * time.Second) // a grant that is signed now has another name
+			time.Sleep(2 * time.Second) // so that a newly signed grant gets a different ID
 			p.mustRun(append(append([]string{"grant"}, c.then...), name)...)
 			arrive()
 			phone.expectGrants(c.wants...)
@@ -54,7 +54,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 		// Removing the strand ends the renewal too, even if the vault fails at that moment.
 		for _, vaultFails := range []bool{false, true} {
 			p, id := d.addHolder(v)
-			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
+			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault in use
 			name := string(d.approve(p).name)
 			arrive := v.delayDeposit(t)
 			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
@@ -83,7 +83,7 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 		laptop, _ := d.addHolder(old)
 		phone := laptop.secondDevice(d)
 
-		// The old vault is restored to a time before two grants, which the phone has moved to the new vault since.
+		// Restore the old vault to a backup that predates two grants. The phone has since moved both grants to the new vault.
 		var backup bytes.Buffer
 		d.check(old.gate.Load().Backup(t.Context(), &backup, true))
 		kept := d.approve(laptop)
@@ -104,17 +104,17 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	})
 }
 
-// An approval times out, and reaches the gate only after the holder's next command. That command must prevail.
+// An approval times out, and reaches the gate only after the holder's next command. The later command must take precedence.
 func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
 			then  []string // the next subcommand of dcann grant
-			wants []string // the statuses of all grants in the end
+			wants []string // the final statuses of all grants
 		}{
 			{[]string{"deny"}, []string{"revoked"}},
-			// The same approval again makes no second grant.
+			// Repeating the same approval does not create a second grant.
 			{[]string{"approve", "--yes"}, []string{"live"}},
 			// A different approval revokes the delayed one.
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
@@ -132,7 +132,8 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 	})
 }
 
-// delayDeposit lets a deposit time out at a proxy. It reaches the gate when arrive is called.
+// delayDeposit holds back a grant deposit and responds with 504, as a proxy does after a timeout. Calling arrive delivers the
+// deposit to the gate.
 func (v *testVault) delayDeposit(t *testing.T) (arrive func()) {
 	held := make(chan *http.Request, 1)
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
-// d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
-// get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
+// lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must get, or the
+// expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // The wallet remembers a revocation that the gate has not confirmed, and the next command finishes it.
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
@@ -37,7 +37,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 
-		// A renewal loses its response, and the list of grants is a proxy's page. The revocation still ends the successor.
+		// A renewal's response is lost, and the request for the grant list gets a proxy's HTML page. The revocation must still
+		// end the successor.
 		renewed := string(d.approve(d.laptop).name)
 		d.oldVault.injectFault("lost", isDeposit)
 		d.laptop.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
@@ -49,7 +50,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	})
 }
 
-// While the gate cannot sign, the wallet says that the grant has ended. It advises nothing against a grant that still holds.
+// If the gate has revoked a grant but cannot sign the receipt, the wallet must report that the grant has ended. It must not print
+// the advice meant for a grant that is still live.
 func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -103,8 +105,8 @@ func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 	})
 }
 
-// A 404 from a provider means "no gate, so no grants" only if nothing shows that it has had a gate. Otherwise the list might
-// be incomplete, and the command must fail.
+// The wallet treats a provider's 404 as "no gate, so no grants" only if there is no sign that the provider ever had a gate.
+// Otherwise the grant list might be incomplete, and the command must fail.
 func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -120,7 +122,7 @@ func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 		plain.injectFault("404", nil)
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
 
-		// The holder's real vault is not skipped, even if the wallet has no note of its gate.
+		// The holder's real vault is not skipped, even if the wallet has no record of its gate.
 		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
 		v.injectFault("404", nil)
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")

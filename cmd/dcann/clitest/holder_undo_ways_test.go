@@ -19,10 +19,10 @@ import (
 // undoWay is one way to undo a change from the command line.
 type undoWay struct {
 	name   string
-	source string // the file that drafts the operation
+	source string // the Go file that builds the undo operation
 
-	// undo undoes the operation op on a new device, whose directory has the files sheet and safe.pem. It first tries what
-	// somebody would type who has not thought about the keys, and then follows the program's advice.
+	// undo undoes the operation op on a new device, whose directory contains the files sheet and safe.pem. It first runs the
+	// command as a user would who has not considered which keys to keep, and then follows the program's advice.
 	undo func(p *person, id, op string, wasThief bool)
 }
 
@@ -38,7 +38,7 @@ var undoWays = []undoWay{
 	}},
 	{"wallet recover at a terminal", "apps/holder/recovery.go", func(p *person, _, op string, wasThief bool) {
 		line := "wallet recover --keep-keys ./sheet"
-		answers := "yes\nno\nyes\nno" // her strand, the theft, the recovery, a grant
+		answers := "yes\nno\nyes\nno" // prompts: the holder's strand, the theft, the recovery, a grant
 		if !wasThief {
 			line += " --undo " + op
 			answers = "yes"
@@ -55,10 +55,12 @@ var undoWays = []undoWay{
 	}},
 }
 
-// repairSource drafts the undo of passport repair and org repair. They need a restore, so they have a test of their own.
+// repairSource is the Go file that builds the undo operation for passport repair and org repair. Those commands need a restore,
+// so they have a separate test.
 const repairSource = "cmd/dcann/internal/commands/recordcmd/repair.go"
 
-// chooseKeys expects the refusal of a command that leaves keys in doubt, and returns one of the commands that it advises.
+// chooseKeys checks that a command refused to sign because it cannot tell which keys to keep. It returns the suggested command
+// for a theft if wasThief is true, and otherwise the one for the holder's own mistake.
 func chooseKeys(refusal commandResult, wasThief bool) []string {
 	refusal.t.Helper()
 	refusal.expect(program.ExitUsage, "nothing was signed")
@@ -68,7 +70,7 @@ func chooseKeys(refusal commandResult, wasThief bool) []string {
 	return refusal.advised("if only you")
 }
 
-// undoClosing has the laptop deactivate the passport, and undoes that on a new device.
+// undoClosing deactivates a new passport from the laptop, and undoes the deactivation on a new device in the given way.
 func undoClosing(t *testing.T, way undoWay, wasThief bool) (d *deployment, laptop *person, id string, g grantRef) {
 	d = newDeployment(t)
 	laptop, id = d.addHolder(d.addVault("Vault"))
@@ -98,10 +100,10 @@ func TestEveryUndoLocksTheThiefOut(t *testing.T) {
 				if record := stolen.history(id).InForce(); len(record.Keys) > 2 || len(record.Rotation) > 2 {
 					t.Errorf("the passport has %+v: expected at most the sheet and the new device", record)
 				}
-				if strings.HasPrefix(way.name, "passport") { // which does not visit the vaults
+				if strings.HasPrefix(way.name, "passport") { // passport recover does not notify the vaults
 					time.Sleep(resolver.DefaultRefresh + 5*time.Second)
 				}
-				if !strings.Contains(way.name, "terminal") { // where she has revoked it
+				if !strings.Contains(way.name, "terminal") { // at the terminal, the holder revoked the grant
 					d.expectShopReads(g, "key-gone")
 				}
 			})
@@ -123,7 +125,7 @@ func TestEveryUndoOfOwnMistakeKeepsHerDevices(t *testing.T) {
 	}
 }
 
-// A passport has at most five rotation keys, so an undo on a listed device must not add one.
+// A passport has at most five rotation keys, so an undo on a device whose key is already listed must not add another key.
 func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -151,7 +153,8 @@ func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
 	})
 }
 
-// Since a restore, the key phone has changed the record. The lost changes still list that key, so the repair must ask.
+// After a restore, the key "phone" changes the record. The repair undoes that change, but the lost operations still list the key,
+// so the repair must ask whether to keep it.
 func TestRepairAsksWhetherSignerOfUndoneChangeStays(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -225,7 +228,7 @@ func TestFoldersOpenAndGrantsAreFoundAfterUndo(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		theft  func(*twoDevices) []string
-		grants int // that have not ended
+		grants int // the number of grants that have not ended
 	}{
 		"removed": {func(*twoDevices) []string { return []string{"vault", "remove", "--yes", "purchases"} }, 0},
 		"moved":   {(*twoDevices).moveArgs, 1},
@@ -241,7 +244,7 @@ func TestFoldersOpenAndGrantsAreFoundAfterUndo(t *testing.T) {
 				p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 				p.upload("purchases/new", "boots")
 
-				rogue.Must(0, os.RemoveAll(p.file("wallet/grants"))) // as on a device that has not made the recovery
+				rogue.Must(0, os.RemoveAll(p.file("wallet/grants"))) // as on a device that did not run the recovery
 				if found := strings.Count(p.runLine("grant list"), "Corner Shop"); found != c.grants {
 					t.Fatalf("grant list shows %d grants, want %d", found, c.grants)
 				}

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
-// of all grants, in alphabetical order.
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
+// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
+// grants, in alphabetical order.
 
 // removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns its text.
 func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
@@ -30,8 +30,8 @@ func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 	return file.Grant
 }
 
-// withNewMember signs a grant again with an unknown JSON member, as a future release might. The gate would refuse it, so
-// an interceptor swaps the two grants in all traffic, and signs the receipts again.
+// withNewMember re-signs a grant with an unknown JSON member, as a future release might, and returns the new grant's ID. The gate
+// would reject that grant, so an interceptor swaps the two grants in all traffic, and re-signs the receipts.
 func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 	old, err := jws.Parse([]byte(d.removeGrantFile(p, g.name)), grant.MaxText)
 	d.check(err)
@@ -95,7 +95,7 @@ func TestUnreadableGrantWithANewMember(t *testing.T) {
 	})
 }
 
-// A grant that the wallet cannot parse at all must still be listed, and can be revoked by its name.
+// A grant that the wallet cannot parse at all must still be listed, and can be revoked by its ID.
 func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -117,7 +117,7 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		p.mustRun("vault", "export", p.file("copy.zip"))
 		p.mustRun("receipts")
 
-		// Its company is unknown, so revoking by company ends only the other grant, and says so.
+		// The unreadable grant's company is unknown, so revoking by company ends only the other grant, and prints a warning.
 		p.expectExit(program.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
 		d.expectShopReads(other, "revoked")
 		d.expectShopReads(g, "shoes")

@@ -27,7 +27,7 @@ func TestUndeleteAsksBeforeReplacingNewerFile(t *testing.T) {
 		p.expectExit(program.ExitOK, "an earlier version will replace it", "vault", "undelete", file)
 		p.expectStdout("boots", "vault", "get", file)
 
-		// A missing file needs no question.
+		// Restoring a deleted file overwrites nothing, so there is no prompt.
 		p.mustRun("vault", "rm", file)
 		p.typeAtTerminal("", "vault", "undelete", file).expect(program.ExitOK)
 		p.expectStdout("boots", "vault", "get", file)
@@ -50,7 +50,7 @@ func TestTypedTrustKeepsVaultOpenDuringRegistryOutage(t *testing.T) {
 		trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
 		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + trust}
 		time.Sleep(time.Minute)
-		p.mustRun("passport", "check") // keeps the proof that stands in for the registry
+		p.mustRun("passport", "check") // saves the proof that the wallet uses while offline
 		p.expectStdout("shoes", "vault", "get", "--trust", trust, "purchases/2026.json")
 
 		elsewhere, _ := devNode(t)
@@ -62,7 +62,7 @@ func TestTypedTrustKeepsVaultOpenDuringRegistryOutage(t *testing.T) {
 	})
 }
 
-// A gate keeps no trace of an erased customer, so the advice must not take a loss for granted.
+// A gate keeps no trace of an erased customer, so the error must name erasure as a possible cause, and not assume data loss.
 func TestErasedCustomerIsToldOfErasure(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

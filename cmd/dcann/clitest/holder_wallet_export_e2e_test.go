@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The export has the real work factor of scrypt, which takes seconds.
+// The export uses the production scrypt work factor, so this test takes seconds.
 func TestWalletExportAndImport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) { testWalletRoundTrip(t, newKeyHolder(t)) })
 }
 
 func testWalletRoundTrip(t *testing.T, h keyHolder) {
-	large := make([]byte, 1<<20) // more than a key file may have
+	large := make([]byte, 1<<20) // above the size limit for a key file
 	rand.Read(large)
 	for name, content := range map[string][]byte{"passphrase": []byte("correct horse\n"), "wallet/large": large} {
 		if err := os.WriteFile(h.file(name), content, 0o600); err != nil {

@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
-// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
-// of all grants, in alphabetical order.
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
+// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
+// grants, in alphabetical order.
 
 func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
 
-		// A finished wallet, or one of a newer release, is never initialised again.
+		// wallet init refuses to run on a wallet that is already set up, or that a newer release has written.
 		p.expectExit(program.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
@@ -71,8 +71,8 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	})
 }
 
-// Each write loses its first response. Repeating the command must finish the job, and do nothing twice. The number in
-// retryUntilSuccess is the least number of failures that the command must meet.
+// The first response to each write is lost. Repeating the command must finish the job, and do nothing twice. The first argument
+// of retryUntilSuccess is the minimum number of failures expected.
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -112,7 +112,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 			t.Errorf("files were copied twice:\n%s", deleted)
 		}
 
-		first.intercept(badGateway) // the wallet has all that it needs from there
+		first.intercept(badGateway) // the wallet has already saved this vault's receipts
 		receipts := p.mustRun("receipts")
 		if strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
 			t.Errorf("the receipts are\n%s\nexpected two replacements, and a payment of 0.25 EUR", receipts)
@@ -124,7 +124,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		d.expectShopReads(g, "revoked")
 		p.expectStdout("", "vault", "ls")
 
-		// Restoring it brings back the files, but not the grants.
+		// Undeleting the strand restores the files, but not the grants.
 		dropResponses()
 		p.retryUntilSuccess(3, "vault", "undelete", "purchases")
 		p.expectStdoutContains("Second Vault", "vault", "ls")
@@ -140,7 +140,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 
 		stranger := testkit.Key()
 
-		// Each expected error text maps to a change that spoils the shop's request.
+		// Each case is an expected error text, with the change that makes the shop's request invalid.
 		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
 			"bad-signature":      func(_ *grant.Ask, signer *grant.Signer) { signer.Key = stranger },
 			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
@@ -150,7 +150,8 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 			p.expectExit(program.ExitRefused, reason, "grant", "deny", d.requestLink(change))
 		}
 
-		// The holder's mistakes: half a link, no --yes, more than the 90 days asked for, and a strand of another class.
+		// The holder's own mistakes are usage errors: a truncated link, a missing --yes, more than the requested 90 days, and a
+		// strand of the wrong class.
 		p.expectExit(program.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
 		p.expectExit(program.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
 		p.expectExit(program.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
@@ -165,7 +166,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 		p.expectExit(program.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
 
-		// A suspended company gets no new grant, and --check marks its existing one.
+		// A suspended company gets no new grant, and grant list --check flags its existing grant.
 		d.approve(p)
 		d.setStatus(d.shop.ID, "suspended")
 		p.expectExit(program.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
@@ -186,7 +187,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 
 		// The receipts are 0 (granted), 1 (read) and 2 (revoked). The vault leaves out the second.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
-			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
+			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // drops the read receipt
 		}))
 		p.expectExit(program.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
 
@@ -214,7 +215,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
 		p.expectExit(program.ExitOK, "no longer shows receipt 0", "receipts")
 
-		// It lists the revoked grant as live, and another one that it has signed itself.
+		// The vault lists the revoked grant as live, plus a grant that it has forged with its own key.
 		v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
 			var held vault.Holder
 			d.check(wire.Decode([]byte(list), &held))
@@ -277,7 +278,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 			t.Errorf("recovered the passport %s: expected %s", got, id)
 		}
 
-		// All keys of the stolen device are gone, so the grants that they signed have stopped.
+		// All keys of the stolen device are removed, so the grants that they signed stop working.
 		record := p.mustRun("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
@@ -297,7 +298,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		p.expectStdout("junk", "vault", "get", "purchases/2026.json")
 		p.mustRun("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
 
-		// The holder renews only her own grant.
+		// The holder renews the genuine grant, but not the thief's.
 		p.mustRun("grant", "renew", "--yes", string(g.name))
 		d.expectShopReads(g, "shoes")
 		d.expectShopReads(thiefsGrant, "key-gone")
@@ -312,7 +313,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 	})
 }
 
-// Decoys are random digests that hide how many strands a passport has. If they fill it, new strands replace them.
+// Decoys are random digests that hide how many strands a passport has. If the record is full, new strands replace decoys.
 func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)

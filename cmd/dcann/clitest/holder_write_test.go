@@ -23,13 +23,13 @@ func (p *person) runWithoutWallet(args ...string) (stdout, stderr string) {
 	return strings.TrimSpace(out.String()), log.String()
 }
 
-// readOnlyKey returns a name of a key file beside which no file can be made.
+// readOnlyKey creates a key file in a directory that is not writable, and returns its path.
 func (p *person) readOnlyKey() string {
 	p.t.Helper()
 	dir := p.t.TempDir()
 	key := filepath.Join(dir, "key.pem")
 	p.mustRun("key", "new", "--out", key)
-	if os.Geteuid() == 0 { // no mode keeps root from writing, but /dev/fd takes no files
+	if os.Geteuid() == 0 { // root ignores file modes, but cannot create files in /dev/fd
 		f, err := os.Open(key)
 		if err != nil {
 			p.t.Fatal(err)
@@ -63,7 +63,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 			t.Errorf("the second command made %s, and the first another: %s", id, stderr)
 		}
 
-		// With nowhere to save the change, the command warns and goes on.
+		// If there is nowhere to save the change, the command warns and continues.
 		id, stderr := p.runWithoutWallet(create...)
 		if !strings.Contains(stderr, "WARNING: the signed change cannot be saved") {
 			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
@@ -76,8 +76,8 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 	})
 }
 
-// An unusable wallet directory stops strand add. With none at all it succeeds, and prints the digest that is needed to
-// remove the strand later.
+// strand add fails if the wallet directory is unusable. If there is no wallet directory, it succeeds only with --yes, and prints
+// the digest that is needed to remove the strand later.
 func TestStrandAddNeedsYesWithoutWalletDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

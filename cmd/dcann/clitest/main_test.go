@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// A test file is named for its audience, and what several files share is in a fixture file (see cmd/README.md). Most tests run
-// real servers and commands in this process, in virtual time (fixture_virtual_time_test.go). The main fixtures are:
+// Test files are named after their audience, and shared code is in the fixture files (see cmd/README.md). Most tests run real
+// servers and commands in this process, in virtual time (fixture_virtual_time_test.go). The main fixtures are:
 //
 //   - person (fixture_person_test.go): a user who runs commands; fixture_expect_test.go has the assertions on their results
 //   - deployment (fixture_deployment_test.go): a registry, a shop and vaults
@@ -41,9 +41,9 @@ func TestMain(m *testing.M) {
 
 // prepareTests tunes the process, and routes all connections made in virtual time through the in-memory network.
 func prepareTests() {
-	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
-	debug.SetGCPercent(400) // each command leaves megabytes
-	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
+	syscall.Umask(0o022)    // a node warns if its data directory is group-writable
+	debug.SetGCPercent(400) // each command produces megabytes of garbage
+	// The tests mostly wait for disks and processes, so run three per core unless -parallel is given.
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
 	outbound.Dial = inMemory.dial
@@ -52,11 +52,11 @@ func prepareTests() {
 	settings.SetDefaultLog = func(*slog.Logger) {}
 	nodeconfig.Clock = steadyClocks{}
 	http.DefaultTransport = unpooledTransport{}
-	// The first call makes the runtime's channels for signals, which must belong to no bubble.
+	// The first call to signal.Notify creates the runtime's signal channels, which must not belong to a synctest bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)
 }
 
-// unpooledTransport is a transport that shares nothing between requests, and so nothing between bubbles.
+// unpooledTransport shares no connections between requests, and therefore none between synctest bubbles.
 type unpooledTransport struct{}
 
 func (unpooledTransport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -39,8 +39,8 @@ func TestAccredit(t *testing.T) {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
 
-		// accredit runs org accredit while h serves the domain. It expects an exit code, a text in org show afterwards, and
-		// messages.
+		// accredit runs org accredit while h serves the applicant's domain. It checks the exit code, that stderr contains each
+		// string in output, and that org show then prints status.
 		accredit := func(h http.HandlerFunc, flags string, code int, status string, output ...string) {
 			t.Helper()
 			answer.Store(&h)
@@ -80,7 +80,7 @@ func TestAccredit(t *testing.T) {
 		accredit(meanwhile("--name", "Bank"), "--yes --same-owner", program.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "conflict")
 
-		// A use that is added meanwhile does not stop the command, but is not accredited.
+		// A use that is added during the domain check does not stop the command, but is not accredited.
 		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", program.ExitOK, "Advertising:Interest (not accredited)",
 			`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
 	})

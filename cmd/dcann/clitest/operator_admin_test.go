@@ -14,8 +14,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// TestOperatorCommandsSendAdminToken checks that commands find the token of an operator's address on TCP from the
-// node's settings.
+// TestOperatorCommandsSendAdminToken checks that commands find the token for a TCP admin socket through the node's config file.
 func TestOperatorCommandsSendAdminToken(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var shown string
@@ -33,14 +32,14 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Without the token's file, the error names that file.
+		// If the token file is missing, the error names it.
 		var out bytes.Buffer
 		code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil)
 		if code != program.ExitUnavailable || !strings.Contains(out.String(), token) {
 			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
 		}
 
-		// With it, the token is sent, whether the address comes from the settings or from --admin.
+		// If the file exists, the token is sent, whether the address comes from the config file or from --admin.
 		if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +63,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 		})
 		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 
-		// Each expected output maps to its subcommand of dcann cluster.
+		// Each case is an expected output, with the dcann cluster subcommand that must print it.
 		for want, args := range map[string][]string{
 			`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
 			`{"leader":"n1"}`:  {"transfer"},
@@ -89,12 +88,12 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 	})
 }
 
-// A check reports a node that is down as unanswered, not as diverged. Otherwise the operator would be told to rejoin a
-// node whose data are intact.
+// cluster check reports a node that is down as "no answer", and not as diverged. Otherwise it would advise the operator to rejoin
+// a node whose data is intact.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// nodes is the result for n2, beside n1 with the hash "aa". prints is the end of stdout, and wantText a part of
-		// stderr.
+		// nodes is the check result for n2; n1 always has the hash "aa". prints is the expected end of stdout, and wantText an
+		// expected part of stderr.
 		for _, tt := range []struct{ nodes, prints, wantText string }{
 			// n2 has diverged.
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,

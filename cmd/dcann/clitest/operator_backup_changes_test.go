@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// Each kept backup, with the changes after it, must restore to the same state. The test makes three rounds of an encrypted
-// full backup and a change file, with --keep 2.
+// Every retained backup, plus the change files after it, must restore to the same state. The test runs three rounds of an
+// encrypted full backup and a change file, with --keep 2.
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -70,7 +70,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
 
-		// Take a reference backup between two writes. n.flags[1] is the node's admin address.
+		// Take a reference backup between two writes. n.flags[1] is the node's admin socket.
 		n.mustRun("backup", "--admin", n.flags[1], "--to", n.file("then"))
 		then := time.Now().In(time.FixedZone("", 2*60*60))
 		file := n.writeAndBackUpChanges().File
@@ -82,7 +82,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
 		}
 
-		// A backup that is restored by name brings the change files beside it.
+		// Restoring a named backup file also replays the change files in its directory.
 		if got, want := n.stateHash(n.restoreArgs(fullBackup)...), n.stateHash("backup", "show", file); got != want {
 			t.Errorf("a restore by name gives the hash %s: expected %s, of the change file", got, want)
 		}
@@ -91,7 +91,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			t.Errorf("--no-changes says %s: expected a restore of the backup alone", output)
 		}
 
-		// Each expected error text maps to the wrong arguments that cause it.
+		// Each case is an expected error text, with the arguments that cause it.
 		for want, args := range map[string][]string{
 			"take an earlier backup":  {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
 			"a time and its zone":     {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
@@ -214,7 +214,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 		copies := n.dirWith(n.writeAndBackUpChanges().File)
 		second := n.writeAndBackUpChanges().File
 
-		// The second file is a named pipe, so the interrupt comes when the first one has been applied.
+		// The second change file is a named pipe, so that the interrupt arrives after the first file has been applied.
 		pipe := filepath.Join(copies, filepath.Base(second))
 		n.check(syscall.Mkfifo(pipe, 0o600))
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -226,7 +226,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 			}
 		}()
 
-		// n.types would sleep, and virtual time stands still while the pipe waits for its reader.
+		// Call run directly: n.run would sleep, and virtual time cannot advance while the pipe waits for its reader.
 		var output strings.Builder
 		args := n.restoreArgs("--changes", copies, filepath.Join(n.dirWith(fullBackup), filepath.Base(fullBackup)))
 		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)
@@ -234,7 +234,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
 		}
 
-		// The data directory, which is beside the file of --config, must hold no data.
+		// The data directory, which is next to the config file, must be empty.
 		config := args[2]
 		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
 			if err == nil && !info.IsDir() && info.Name() != "LOCK" && info.Size() > 0 {
@@ -274,7 +274,8 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		fullBackup := n.backup()
 		last := n.writeAndBackUpChanges()
 
-		// breakChain appends a digit to the Raft term in the last file's name, so that the node cannot continue that file.
+		// breakChain appends a digit to the Raft term in the last change file's name, so that the node cannot continue from that
+		// file.
 		breakChain := func() {
 			n.check(os.Rename(last.File, strings.TrimSuffix(last.File, ".changes")+"9.changes"))
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The cluster is at version 1, and both nodes support 2, so cluster upgrade must ask for 2.
+// The cluster is at version 1, and both nodes support version 2, so cluster upgrade must request version 2.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
@@ -66,8 +66,8 @@ func TestClusterUpgradeFailsIfMemberHoldsItBack(t *testing.T) {
 	})
 }
 
-// TestClusterRemoveHonoursRetryFlag checks that --retry works for the operator's commands too. If the first try removed
-// a member and its answer was lost, the second finds no such member, and the command succeeds.
+// TestClusterRemoveHonoursRetryFlag checks that --retry also works for operator commands. If the first attempt removed the member
+// but its response was lost, the retry gets "not found", and the command still succeeds.
 func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 	t.Parallel()
 	refuse := func(w http.ResponseWriter, kind registry.Kind) {
@@ -83,7 +83,7 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		args   []string
-		second registry.Kind // kind of the second answer; empty: success
+		second registry.Kind // the error kind of the second response; empty for success
 		code   int
 		calls  int
 	}{
@@ -126,11 +126,11 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 	}
 }
 
-// TestBackupOfBadResponseLeavesNoFile checks that no file remains when a node's answer is cut off or is not an archive.
+// TestBackupOfBadResponseLeavesNoFile checks that no file remains if the node's response is truncated or is not an archive.
 func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		sent, promised int // the bytes in the body, and in Content-Length
+		sent, promised int // the body's real length, and its Content-Length
 		code           int
 	}{
 		"connection breaks off": {100, 5000, program.ExitUnavailable},
@@ -197,8 +197,8 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	})
 }
 
-// TestBackupRejectsTruncatedArchive checks that a backup refuses an archive whose end is missing, even if its length is as
-// announced.
+// TestBackupRejectsTruncatedArchive checks that a backup rejects an archive whose end is missing, even if the HTTP response
+// itself is complete.
 func TestBackupRejectsTruncatedArchive(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		from := filepath.Join(t.TempDir(), "from")
@@ -217,7 +217,8 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Each number of bytes cut from the end maps to an exit code. Only the whole archive may leave a file.
+		// Each case is the number of bytes cut from the end, with the expected exit code. Only the complete archive may leave a
+		// file.
 		for cut, want := range map[int]int{0: program.ExitOK, 1: program.ExitRefused, 2000: program.ExitRefused} {
 			dir := t.TempDir()
 			text := whole.Bytes()[:whole.Len()-cut]
@@ -231,7 +232,6 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 	})
 }
 
-// TestBackupInterrupted checks that an interrupted backup leaves no file.
 func TestBackupInterrupted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -261,8 +261,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// TestRestoreInterrupted checks that a signal ends a restore from a silent pipe, and that the restore can be
-// repeated.
+// TestRestoreCanBeInterruptedAndRepeated checks that a signal stops a restore that is blocked on reading a pipe, and that the
+// restore can then be repeated.
 func TestRestoreInterrupted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

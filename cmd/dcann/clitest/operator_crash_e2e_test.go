@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After
-// each restart the node must have every operation that it had acknowledged, and must take writes again.
+// TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node while many clients write, several times on the same data directory.
+// After each restart, the node must have every operation that it acknowledged, and must accept writes again.
 func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	const rounds, writers = 4, 16
@@ -25,7 +25,7 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 		node := startNode(t, data)
 		node.expectOperations(acks)
 
-		// The node is killed at a random acknowledgement, while other writes are on their way.
+		// Kill the node after a random number of acknowledgements, while other writes are in flight.
 		before := len(acks)
 		limit := 40 + rand.IntN(200)
 		var work sync.WaitGroup
@@ -59,7 +59,7 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	last.expectOperations(acks)
 	t.Logf("%d operations acknowledged in %d rounds", len(acks), rounds)
 
-	// A requested stop is clean, and loses nothing either.
+	// A graceful stop exits with 0, and also loses nothing.
 	if code := last.stop(syscall.SIGTERM); code != program.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}

@@ -36,11 +36,11 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		command    string
-		fills      string // the outcome when the disk fills up under the running program; empty: not checked
-		leftFree   int64  // bytes that stay free then
-		startsFull string // of a start on a full disk
-		readOnly   string // of a start on a read-only disk
-		isDamaged  string // of a start with corrupt files
+		fills      string // outcome when the disk fills up while it runs; empty to skip
+		leftFree   int64  // bytes left free when filling the disk
+		startsFull string // outcome of starting on a full disk
+		readOnly   string // outcome of starting on a read-only disk
+		isDamaged  string // outcome of starting with corrupt files
 	}{
 		"node": {
 			command:    "serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
@@ -60,7 +60,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
 				"--admin off --min-free 1MiB",
 			fills:      refusesUploads,
-			leftFree:   256 << 10, // with none, a heartbeat may need a new page, and the gate is then rightly not ready
+			leftFree:   256 << 10, // with 0, a heartbeat may need a new page, and the gate rightly turns unready
 			startsFull: refusesUploads,
 			readOnly:   readOnly,
 			isDamaged:  `exit 1: .*DATA/files.*"format"`,
@@ -102,7 +102,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			switch name {
 			case "witness", "auditor":
 				restartable.cosign()
-			case "resolve": // so that it has something new to keep
+			case "resolve": // change the record, so that resolve has something new to cache
 				f.mustRun("passport", "rotate", "--yes", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
@@ -144,7 +144,7 @@ func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 		return fetchStatusAndBody(http.MethodGet, "http://"+gate.address+"/metrics", "")
 	}
 
-	// The data directory has no inode count. One of its subdirectories may be a mount point that has one.
+	// The data directory's file system reports no inode count. A subdirectory may be a mount point that does report one.
 	for _, mountPoint := range []string{".", "files", "resolver"} {
 		t.Run("few inodes in "+mountPoint, func(t *testing.T) {
 			t.Parallel()
@@ -183,7 +183,8 @@ func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 	})
 }
 
-// mountWithInodes mounts a small file system. With a count of 0, it has no limit on inodes and reports none.
+// mountWithInodes mounts a small tmpfs with count inodes on dir. If count is 0, the tmpfs has no inode limit and reports no
+// count.
 func mountWithInodes(t *testing.T, dir string, count int) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -199,7 +200,7 @@ func mountWithInodes(t *testing.T, dir string, count int) {
 	})
 }
 
-// useInodes creates dir, and empty files in it until only so many inodes are left.
+// useInodes creates dir, and fills it with empty files until only left inodes are free.
 func useInodes(t *testing.T, dir string, left uint64) {
 	t.Helper()
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -217,7 +218,7 @@ func useInodes(t *testing.T, dir string, left uint64) {
 	}
 }
 
-// overwriteAll keeps the names and sizes of all files below dir, and nothing of their content.
+// overwriteAll overwrites every file under dir with junk of the same size.
 func overwriteAll(dir string) error {
 	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if err != nil || !info.Mode().IsRegular() {
@@ -227,7 +228,7 @@ func overwriteAll(dir string) error {
 	})
 }
 
-// restartable is a command of the real binary that can be started again.
+// restartable is a dcann command that runs in its own process, and can be stopped and started again.
 type restartable struct {
 	*testing.T
 	fixture       serverFixture
@@ -237,7 +238,7 @@ type restartable struct {
 	process *proc.Process
 }
 
-// restartable fills in the upper-case placeholders of a command line.
+// restartable returns a restartable for command, with the upper-case placeholders filled in.
 func (f serverFixture) restartable(t *testing.T, command, data string) *restartable {
 	p := &restartable{T: t, fixture: f, data: data, address: testkit.Address(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
@@ -261,7 +262,7 @@ func (p *restartable) start() *restartable {
 	return p
 }
 
-// stop expects that SIGTERM ends the program, whatever its disk is like.
+// stop sends SIGTERM, and checks that the program exits, whatever the state of its disk.
 func (p *restartable) stop() {
 	p.Helper()
 	p.process.Signal(syscall.SIGTERM)
@@ -272,7 +273,7 @@ func (p *restartable) stop() {
 	}
 }
 
-// expect waits for an outcome.
+// expect waits until the program's /readyz response, or its exit code and output, match the pattern outcome.
 func (p *restartable) expect(outcome string) *restartable {
 	p.Helper()
 	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
@@ -296,7 +297,7 @@ func (p *restartable) expect(outcome string) *restartable {
 	return p
 }
 
-// cosign has a witness store the registry's checkpoint.
+// cosign sends the registry's checkpoint to the witness or auditor, so that it has something stored.
 func (p *restartable) cosign() {
 	p.Helper()
 	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")

@@ -20,7 +20,8 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		browse(t, page, form, 200, "Declined (1)")
 		decisions := browse(t, link+"decisions.json", nil, 200, "")
 
-		// An earlier release wrote no member "public", and promised that a decline is not signed.
+		// An earlier release wrote decisions without the member "public", and promised that a decline is not signed. sign must
+		// not sign a decline in such a file.
 		older := strings.Replace(decisions, `"public"`, `"unknown"`, 1)
 		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("older.json", older))
 
@@ -38,7 +39,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		a.update(id, "--name", "Firm SAS")
 		a.expect(program.ExitOK, "accredited +Firm SAS", acceptList...)
 
-		// No decline suspends an organisation that has been accredited.
+		// An organisation that has been accredited cannot be declined, because that would suspend it.
 		a.update(id, "--name", "Bank")
 		a.expect(program.ExitRefused, "only a first application", "org", "status", "--accreditation-key", a.key, "--status", "declined", id)
 	})
@@ -72,13 +73,14 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 		a.expect(program.ExitOK, "signed for "+agreed, sign(agreed)...)
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", "--same-owner", a.file("update.txt"))
 
-		// The wallet knows its own signature, and does not miss an update that nobody has submitted.
+		// org check accepts an update that this wallet has signed. It also does not complain about a signed update that was never
+		// submitted.
 		a.runLine("org check %s", id)
 		a.runLine("org update --yes --unsigned ./unsent.json --name Other %s", id)
 		a.runLine("sign --yes --key ./org.pem --out ./unsent.txt ./unsent.json")
 		a.runLine("org check %s", id)
 
-		// The strongest key has signed this, so the advice is not to undo it.
+		// The strongest key signed this update, so org check cannot advise undoing it.
 		a.runLine("org update --yes --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
 		a.expect(program.ExitRefused, `(?s)cannot be undone.*If you did not sign that, ask the registry's operator`, "org", "check", id)
 	})

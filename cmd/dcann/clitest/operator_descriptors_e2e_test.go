@@ -43,7 +43,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 		res.Body.Close()
 	}
 
-	// The node must still take writes: 20 passports, with three changes each.
+	// The node must still accept writes: 20 passports, with three changes each.
 	var acks []acknowledged
 	for range 20 {
 		err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) })

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The applicants' site listens on port 443 of the test's own network, with a certificate for private.example.
+// The applicants' site listens on port 443 in the test's own network namespace, with a certificate for private.example.
 func TestDeskChecksDomainOverHTTPS(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost private.example uncertified.example\n") {

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The test goes from the clerk's page to the signed decision. Package accreditation tests the page's rules.
+// This test covers the whole path from the clerk page to the signed decision. Package accreditation tests the page's rules.
 func TestDesk(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -25,11 +25,11 @@ func TestDesk(t *testing.T) {
 			t.Errorf("the link has changed to %s: expected %s", again, link)
 		}
 
-		// The desk's spreadsheet has undecided rows, so it is no list of approvals.
+		// The clerk page's CSV export includes undecided rows, so org accredit must not accept it as a list of approvals.
 		csv := a.writeFile("queue.csv", browse(t, link+"queue.csv", nil, 200, "Buyer"))
 		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"), csv)
 
-		// approve saves an approval with an answer about the owner, and downloads it.
+		// approve saves an approval that says whether the owner is "same" or "new", and downloads the decisions file.
 		approve := func(owner string) (file string) {
 			page, form := fillIn(t, link, id, "approved", "checked")
 			form.Set("owner", owner)
@@ -41,7 +41,8 @@ func TestDesk(t *testing.T) {
 		a.expect(program.ExitUsage, "add --yes", "sign", "--key", a.key, "--out", a.file("sold.signed"), sold)
 		a.expect(program.ExitOK, "epoch rises to 2", "sign", "--yes", "--key", a.key, "--out", a.file("sold.signed"), sold)
 
-		// The wrong file is submitted. The command in the alarm ends the permissions that the sold company has kept.
+		// Submit the wrong file by mistake. The clerk page's alert shows a command that ends the grants which the sold company
+		// has kept.
 		a.mustRun("sign", "--yes", "--key", a.key, "--out", a.file("kept.signed"), kept)
 		a.mustRun("submit", a.file("kept.signed"))
 		_, command, _ := strings.Cut(browse(t, link, nil, 200, "--epoch 2"), "<code>dcann ")

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestFullDisk checks a node whose disk fills up. The node refuses writes and says why. It still answers
-// reads, and loses nothing that it acknowledged. It takes writes again by itself when there is space.
+// TestNodeOnFullDiskServesReadsAndResumesWrites checks a node whose disk fills up. The node rejects writes, and says why. It
+// still serves reads, and loses nothing that it acknowledged. It accepts writes again by itself once there is space.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	const minFree = 16 << 20
@@ -55,8 +55,8 @@ func TestFullDisk(t *testing.T) {
 	expectUnavailable(t, node)
 	node.expectOperations(acks)
 
-	// Other programs take the last byte, and the node is killed. It cannot start then, and says why. With a
-	// little space it answers again, but still refuses writes.
+	// Other programs use up the last byte, and the node is killed. It then cannot start, and says why. With a little free space
+	// it serves reads again, but still rejects writes.
 	fillDisk(t, dir, 0)
 	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)
@@ -91,7 +91,7 @@ func TestFullDisk(t *testing.T) {
 	startNode(t, data).expectOperations(acks)
 }
 
-// awaitRefusal repeats try until it fails, because a node checks its disk only from time to time.
+// awaitRefusal repeats try until it fails, because a node checks its free disk space only periodically.
 func awaitRefusal(t *testing.T, try func() error) (err error) {
 	t.Helper()
 	testkit.Eventually(t, "the node notices its full disk", func() bool {
@@ -101,8 +101,7 @@ func awaitRefusal(t *testing.T, try func() error) (err error) {
 	return err
 }
 
-// expectUnavailable expects 503 with Retry-After for a write. /readyz must still answer 200, because reads
-// work.
+// expectUnavailable checks that a write gets 503 with Retry-After. /readyz must still return 200, because reads work.
 func expectUnavailable(t *testing.T, node *nodeProcess) {
 	t.Helper()
 	key := testkit.Key()

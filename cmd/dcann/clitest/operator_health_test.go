@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 )
 
-// dcann health succeeds only if the server answers that it is ready, and prints that answer.
+// dcann health succeeds only if the server reports that it is ready, and prints the server's response.
 func TestHealth(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Int32
@@ -53,7 +53,8 @@ func TestHealth(t *testing.T) {
 	})
 }
 
-// With the list of DCANN_REGISTRY, each node gets a row, and one that is not ready fails the command.
+// Given several URLs, as arguments or in DCANN_REGISTRY, dcann health prints a row for each node, and fails if any node is not
+// ready.
 func TestHealthOfAllNodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		answering := func(status int, text string) string {
@@ -94,13 +95,14 @@ func TestHealthShowsRoleVersionAndLag(t *testing.T) {
 		expectOutput(t, nil, "health --registry "+address, program.ExitOK, ` yes +leader +test +0\.0s +no witness is configured$`)
 		expectOutput(t, nil, "health -o json "+address, program.ExitOK, `"answer": "ok, but no witness`, `"role": "leader"`)
 
-		// Monitors that accept JSON still get the text, and the missing witness has an alert of its own.
+		// A monitor that accepts JSON among other types still gets plain text. The missing witness has its own alert, so it does
+		// not raise dcann_warning.
 		browse(t, address+"/readyz", nil, 200, "ok, but", "Accept", "application/json, text/plain, */*")
 		browse(t, address+"/metrics", nil, 200, "\ndcann_warning 0\n")
 	})
 }
 
-// cron mails whatever a job prints, so a successful check prints only the server's answer.
+// cron mails whatever a job prints, so a successful check prints only the server's response.
 func TestHealthOfOneServerIsQuietWithoutTerminal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

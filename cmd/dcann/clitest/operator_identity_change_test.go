@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// accreditedProvider is registerProvider, and accredits it. The domain in the field confirms it, but is not in its record.
+// accreditedProvider is a registeredProvider that has been accredited. domain serves a file that lists the provider, but is not
+// yet in the provider's record.
 type accreditedProvider struct {
 	registeredProvider
 	domain string
@@ -24,7 +25,8 @@ func newAccreditedProvider(t *testing.T) accreditedProvider {
 	return p
 }
 
-// handIn signs an update for a time after delay, into the file ./NAME.
+// handIn prepares an org update with flags, and signs it for submission after delay. It writes the signed update to ./NAME, to be
+// handed in to the operator.
 func (p accreditedProvider) handIn(name, delay, flags string) {
 	p.t.Helper()
 	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
@@ -32,7 +34,7 @@ func (p accreditedProvider) handIn(name, delay, flags string) {
 		expect(program.ExitOK, "to the registry's operator")
 }
 
-// approve makes the signed decision ./NAME.signed for the update in ./NAME.
+// approve signs the operator's approval of the update in ./NAME, and writes it to ./NAME.signed.
 func (p accreditedProvider) approve(name string) {
 	p.t.Helper()
 	p.runLine(fmt.Sprintf("org accredit --same-owner --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
@@ -50,7 +52,7 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
 		p.handIn("update", "2m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
 
-		// The checks apply to the new details. The file has come by mail, broken into lines.
+		// org accredit checks the updated details. The file has a BOM and a line break, as if it had been emailed.
 		text := textOf(p.file("update"))
 		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
 		p.runLine("org accredit --same-owner --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
@@ -62,14 +64,16 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 		p.runLine("submit ./signed").expect(program.ExitOK, "waiting until", "accredited  Harb0ur")
 		p.expectShown("Harb0ur", "attestor", p.domain, "active, epoch 1")
 
-		// With the key at hand, one command does it all. This update is a sale, and also retires a key.
+		// If the accreditation key is available, one command approves and submits the update. This update is a sale, and also
+		// replaces a key.
 		p.handIn("sale", "6m", "--name Buyer --replace ./new.pem")
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(program.ExitOK, "accredited  Buyer")
 		p.expectShown("Buyer", "active, epoch 2")
 	})
 }
 
-// Another machine has signed the update, and the operator has sent it. So the organisation's wallet does not know it.
+// Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise it,
+// and org check must print the command that confirms it.
 func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
@@ -105,14 +109,15 @@ func TestCommandsCheckHandedInUpdate(t *testing.T) {
 		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
 		p.expectShown("Vault", "active")
 
-		// Whoever has a signed update can send it without the approval.
+		// Anyone with the signed update can submit it without the approval, which makes the organisation pending.
 		p.handIn("alone", "0", "--name Other")
 		p.runLine("submit ./alone").expect(program.ExitOK)
 		p.expectShown("Other", "pending")
 	})
 }
 
-// A status that is dated ahead would block a suspension.
+// The approval of a handed-in update gets that update's time, and ignores --send-in. An approval dated further ahead would block
+// a later suspension.
 func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
@@ -139,7 +144,7 @@ func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
 
 func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// It has never been accredited.
+		// The organisation has never been accredited.
 		p := registerProvider(t)
 		p.writeFile("safe.pem", textOf(p.accreditation))
 		p.runLine("org update DID --unsigned ./first.json --name Other").expect(program.ExitOK, "!to stay accredited")
@@ -147,13 +152,13 @@ func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
 			expect(program.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
 
-		// It changes its name back.
+		// The organisation changes its name back to the accredited one.
 		p.runLine("org update DID --yes --key ./owner.pem --name Mistake").expect(program.ExitOK)
 		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
 	})
 }
 
-// atTerminal is runLine with a terminal as standard input, at which answer is typed.
+// atTerminal is like runLine, but standard input is a terminal at which the user types answer.
 func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
@@ -181,11 +186,11 @@ func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {
 			}
 		}
 
-		// The rows build on each other.
+		// Each case starts from the state that the previous one left.
 		for _, c := range []struct{ line, says string }{
 			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage},
 			{rename + "Other", outage},
-			{rename + "Vault", "!" + outage}, // it is pending, and becomes active
+			{rename + "Vault", "!" + outage}, // the accredited name makes it active again
 			{rename + "Other --yes", "!yes/no"},
 			{status + "suspended", "!" + final},
 			{status + "revoked", final},
@@ -200,7 +205,7 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		again := func(flags string) commandResult {
-			time.Sleep(time.Second) // within one second, the same create is signed
+			time.Sleep(time.Second) // within the same second, the operation would be identical
 			return p.runLine("org create --rotation ./owner.pem --sign-key ./old.pem --name Vault --role provider " + flags)
 		}
 		const same = "--endpoint https://a.example/,https://b.example/"
@@ -213,7 +218,7 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 			t.Errorf("expected one organisation in\n%s", listed)
 		}
 
-		// Another record is another organisation, and a revoked one must be able to register anew.
+		// A different record registers a new organisation. A revoked organisation can also register again.
 		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
 		p.runLine("org status DID --accreditation-key ./safe.pem --yes --status revoked").expect(program.ExitOK)
 		again(same).expect(program.ExitOK, "pending", "!"+p.id)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Each link of the page at GET / must work. This needs a whole node, since package api alone has no explorer.
+// Every link on the page at GET / must work. The test needs a whole node, because package api alone does not serve the explorer.
 func TestIndexPageOfANode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// smallPipe returns a pipe that holds only a few lines.
+// smallPipe returns a pipe whose buffer is only one page, and that buffer's size.
 func smallPipe(t *testing.T) (r, w *os.File, size int) {
 	t.Helper()
 	r, w, err := os.Pipe()
@@ -43,7 +43,7 @@ func (p *nodeProcess) expectWritesSucceed() {
 	p.expectOperations(acks)
 }
 
-// A node whose stderr is a full pipe without a reader starts, takes writes, and stops when asked.
+// A node whose stderr is a full pipe that nobody reads still starts, accepts writes, and stops on SIGTERM.
 func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	t.Parallel()
 	_, w, size := smallPipe(t)
@@ -59,7 +59,7 @@ func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	}
 }
 
-// A node whose stderr is a closed pipe goes on, and stops cleanly.
+// A node whose stderr is a closed pipe keeps running, and stops cleanly.
 func TestNodeRunsWithClosedLogPipe(t *testing.T) {
 	t.Parallel()
 	r, w, _ := smallPipe(t)

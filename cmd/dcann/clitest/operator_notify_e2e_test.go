@@ -79,8 +79,8 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	}
 }
 
-// TestNotifySocketMustExist checks that a node refuses to start if it cannot reach the service manager, which
-// would wait for its message in vain.
+// TestNodeRefusesToStartIfNotifySocketIsMissing checks that a node does not start if it cannot reach the service manager, which
+// would otherwise wait in vain for the ready message.
 func TestNotifySocketMustExist(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))

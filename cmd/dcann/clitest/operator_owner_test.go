@@ -6,7 +6,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A company with a new name or LEI may have been sold. No command may let it keep its grants, or end them, unasked.
+// A company with a new name or LEI may have been sold. No command may keep or end its grants until the operator has said whether
+// the owner is the same.
 func TestNewLegalIdentityNeedsAnswerAboutOwner(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -23,7 +24,7 @@ func TestNewLegalIdentityNeedsAnswerAboutOwner(t *testing.T) {
 		a.expect(program.ExitRefused, question, "org", "accredit", "--unsigned", a.file("unsigned.json"), id)
 		a.expect(program.ExitUsage, "only one of them", append(accredit, "--same-owner", "--epoch", "2", id)...)
 
-		// A list skips only that row.
+		// In a list of applicants, only that company's row is skipped.
 		queue := a.writeFile("queue.csv", a.mustRun("org", "queue", "-o", "csv"))
 		a.expect(program.ExitUsage, "not for a list", append(accredit, "--same-owner", queue)...)
 		a.expect(program.ExitRefused, question, append(accredit, queue)...)
@@ -33,11 +34,11 @@ func TestNewLegalIdentityNeedsAnswerAboutOwner(t *testing.T) {
 		a.mustRun(append(accredit, "--same-owner", id)...)
 		a.expect(program.ExitOK, "active, epoch 1", "org", "show", id)
 
-		// The answer holds: lifting a suspension asks nothing.
+		// The answer is remembered: lifting a later suspension does not ask again.
 		a.setStatus(id, "suspended")
 		a.mustRun(append(activate, id)...)
 
-		// A new epoch is a loss.
+		// A new epoch ends all grants, so it needs --yes.
 		a.update(id, "--lei", "529900T8BM49AURSDO55")
 		a.expect(program.ExitUsage, "(?s)ends all grants.*add --yes", append(activate, "--epoch", "2", id)...)
 		a.mustRun(append(activate, "--epoch", "2", "--yes", id)...)

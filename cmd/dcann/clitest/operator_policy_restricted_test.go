@@ -15,7 +15,7 @@ func TestPolicyNextNamesRestrictedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.nodes["xa"].Stop(os.Interrupt)
-		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...) // without a zone, which would have to admit the key
+		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...) // no zone, which would have to list the new key
 		next := func(flags string) []string { return e.words("policy next --key ./xa/accreditation.pem %s", flags) }
 
 		e.expectExit(program.ExitOK, "does not restrict", next("--service ./next --out ./unused.jwt")...)
@@ -32,7 +32,8 @@ func TestPolicyNextNamesRestrictedKeys(t *testing.T) {
 	})
 }
 
-// Each refusal prints a command that keeps the keys as they are, and one that does what the lists say.
+// Each refusal suggests two commands: one that leaves the existing keys unchanged, and one that drops or promotes them as the
+// given flags imply.
 func TestPolicyNextDropsAndPromotesOnlyNamedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)
@@ -40,7 +41,8 @@ func TestPolicyNextDropsAndPromotesOnlyNamedKeys(t *testing.T) {
 		p.runLine("policy new --country xa --key ./main --accreditation ./spare,./daily --service ./daily --out ./1.jwt")
 		p.serveLine("serve --data ./data --policy ./1.jwt --min-free 1MiB --admin off --http %s", address)
 
-		// rights signs a policy, and returns its keys. A restricted one has a question mark.
+		// rights runs a policy next command, and returns the names of the new policy's accreditation keys. A restricted key's
+		// name ends in "?".
 		rights := func(args ...string) (keys string) {
 			p.mustRun(args...)
 			signed := rogue.Must(registry.ParseSignedPolicy([]byte(strings.TrimSpace(textOf(p.file("2.jwt"))))))

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// BenchmarkQueue opens a queue of b.N applications whose domains never answer: -benchtime 10000x. The command's time
-// includes its second of waiting for them. The reference is dcann org list, which checks nothing.
+// BenchmarkQueue opens a queue of b.N applications whose domains never respond (use -benchtime 10000x). The command's time
+// includes the second that it waits for them. The baseline is dcann org list, which checks no domains.
 func BenchmarkQueue(b *testing.B) {
 	l := newListBench(b)
 	c, err := client.New(l.address, client.Options{Retry: time.Minute})

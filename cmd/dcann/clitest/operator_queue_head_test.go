@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// An applicant renames itself after the queue was exported. However the list was edited, its head cell must protect the reviewer.
+// An applicant renames itself after the queue was exported as CSV. However the reviewer has edited the file, org accredit must
+// detect the change from the row's "head" cell, which names the reviewed operation.
 func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -49,7 +50,7 @@ func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
 			"column-deleted":    strings.Replace(header, ",head", "", 1) + strings.Replace(reviewed, ","+oldHead, "", 1),
 		})
 
-		// Each list has its own header.
+		// With several files, each file's own header applies.
 		a.expect(program.ExitRefused, "has lost its head cell", "org", "accredit", "--unsigned", a.file("two.json"),
 			a.writeFile("first.csv", "note,id\n"+"none,"+unregisteredID), a.writeFile("second.csv", "id,head\n"+id+","))
 

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/accreditation"
 )
 
-// org queue lists what waits for accreditation: new companies, changed names and new uses, each with its warnings.
+// org queue lists everything that awaits accreditation, each with its warnings: new companies, changed names and new uses.
 func TestQueue(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -57,7 +57,8 @@ func TestQueue(t *testing.T) {
 	})
 }
 
-// Approvals are prepared in a file, signed offline, and submitted. Each holds only if its applicant has not changed since.
+// Approvals are prepared in a file, signed offline, and submitted. An approval takes effect only if the applicant's record has
+// not changed since.
 func TestDecisionsAreSignedOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// expectRestoreOf checks that a restore, which chooses among all backups, gives the state at the end of a change file.
+// expectRestoreOf restores from the whole backup directory, and checks that the result is the state at the end of changeFile.
 func (n *backedUpNode) expectRestoreOf(changeFile string, flags ...string) {
 	n.t.Helper()
 	want := n.stateHash("backup", "show", changeFile)
@@ -25,7 +25,8 @@ func (n *backedUpNode) expectRestoreOf(changeFile string, flags ...string) {
 	}
 }
 
-// expectRefusalWithoutLoss checks that a restore fails for a cause, and does not advise giving up writes.
+// expectRefusalWithoutLoss checks that a restore fails with an error that contains cause, and does not suggest --until, which
+// would discard writes.
 func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	n.t.Helper()
 	code, _, output := n.run(n.t.Context(), n.restoreArgs(args...)...)
@@ -51,7 +52,8 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 		n.expectRestoreOf(first, "--until", then)
 		n.expectRefusalWithoutLoss("oldest backup", "--plan", "--until", "1999-01-01T00:00Z", n.backups)
 
-		// The older backup stands in for a damaged one, but only while its change files lead as far.
+		// If the newest backup is damaged, the restore falls back to the older one, but only if that backup's change files reach
+		// the same point.
 		n.check(os.Truncate(newest, 2000))
 		n.expectRestoreOf(last)
 		n.check(os.Remove(between))
@@ -59,7 +61,8 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 	})
 }
 
-// The name of a stale backup has no index, and its time says nothing about its data.
+// A stale backup's file name has no Raft index, and its timestamp says nothing about the age of its data. The restore must use it
+// only if its content is newer.
 func TestRestoreTakesStaleBackupOnlyIfItHasMore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -100,12 +103,12 @@ func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
 		n.expectRefusalWithoutLoss("does not open", "--plan", "--identity", n.file("other"),
 			n.dirWith(n.forged(fullBackup, n.read(encrypted))))
 
-		// A broken link stands for a missing permission, which root would not notice.
+		// A broken symlink simulates an unreadable file, because root ignores file permissions.
 		n.check(os.Remove(encrypted))
 		n.check(os.Symlink("unmounted", encrypted))
 		n.expectRefusalWithoutLoss("no such file", n.backups)
 
-		// A second registry was bootstrapped after the first had ended.
+		// Add the backups of a second registry, which was bootstrapped after the first one's last backup.
 		second := newBackedUpNode(t).writeAndBackUpChanges()
 		n.backups = n.dirWith(fullBackup, plain, second.Backup, second.File)
 		n.expectRefusalWithoutLoss("may be abandoned", "--changes", n.backups, filepath.Join(n.backups, filepath.Base(fullBackup)))
@@ -131,11 +134,12 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 	})
 }
 
-// A backup is dated after its last entry, so the advised time lies before the backup's own.
+// A backup's timestamp is later than its last entry, so the --until time that the error suggests is before that timestamp.
+// Restoring to the suggested time must still use that backup.
 func TestAdvisedTimeKeepsTheLastBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		for range 2 { // alone, and then behind an older backup whose changes do not lead to it
+		for range 2 { // in round 2, an older backup exists, but its change files have a gap
 			n.mustRun("passport", "create", "--rotation", n.file("key"))
 			time.Sleep(3 * time.Second)
 			want := n.stateHash(n.restoreArgs(n.backup())...)
@@ -178,13 +182,13 @@ func TestRestoreTakesAnyWayThatExists(t *testing.T) {
 			return n.forged(path+".age", sealed.Bytes())
 		}
 
-		// This file has a right checksum, but a state hash that its entries do not give.
+		// This change file has a valid checksum, but a state hash that does not match its entries.
 		whole := n.read(last)
 		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(want), bytes.Repeat([]byte("0"), 64), 1)
 		sum := sha256.Sum256(body)
 		misfit := append(body, sum[:]...)
 
-		// Each expected message maps to the files of a restore. An encrypted file is tried first.
+		// Each case is an expected message, with the files available to the restore. The restore tries an encrypted file first.
 		for text, files := range map[string][]string{
 			"trying another backup":         {older, first, encrypted(newest, n.read(newest), other), last},
 			"Other files had its changes":   {newest, last, encrypted(last, whole, other)},

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The job that copies backups off the server stopped early. In each form, a restore from the copies fails until the operator has chosen.
+// The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. However the copies
+// are named on the command line, the restore must fail until the operator chooses to include or ignore those writes.
 func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -73,7 +74,7 @@ func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(full))).expect(program.ExitRefused, filepath.Base(lastFull))
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(lastFull))).expect(program.ExitOK, "!later changes")
 
-		// Nothing is lost here, or the operator has chosen already.
+		// These restores are not refused, because they lose nothing or the operator has already chosen.
 		restore(withChanges, copies, "--plan").expect(program.ExitOK, "WARNING: backup-dir has later changes")
 		restore(withChanges, copies, "--rehearse", t.TempDir()).expect(program.ExitOK, "WARNING: backup-dir has later changes")
 		restore(withChanges, copies, "--until", copiedAt).expect(program.ExitOK, "!later changes")

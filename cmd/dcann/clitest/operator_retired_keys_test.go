@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The first and the last directory belong to removed nodes, and have missed the rotation of both keys.
+// The directories of n1 and n9 belong to removed nodes, and still hold the old checkpoint key and backup recipient. Neither key
+// may reach a new node or the zone entry.
 func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
@@ -31,7 +32,7 @@ func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 		const entry = "zone entry --cluster ./D --operator o --contact c --offline --endpoint https://xa.example"
 		oldEntry := p.runLine(entry)
 
-		// While the lists still name the removed nodes, nothing shows which keys are current.
+		// As long as the config files still list the removed nodes, the command cannot tell which keys are current.
 		p.writeFile("D/n2/node.yaml", strings.ReplaceAll(read("D/n2/node.yaml"), retired, current))
 		p.resultOf("%s", add).expect(program.ExitUsage, "differ in backup-recipients")
 		p.writeFile("D/n2/checkpoint-key.pem", read("next.pem"))
@@ -73,12 +74,12 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 			t.Errorf("got the entry %s, want only the key %s, and the first key dropped", got, next)
 		}
 
-		// The cluster's directory does not know the key at first, and then has its public half.
+		// zone entry warns about the new key until the cluster directory contains its public key.
 		p.resultOf(entry).expect(program.ExitOK, "WARNING: policy 2 added the accreditation key "+next+" at "+time.Now().UTC().Format(time.DateOnly))
 		p.writeFile("D/second.pub", next)
 		p.resultOf(entry).expect(program.ExitOK, next, "!added the accreditation key")
 
-		// This node names the same key, but shows no signed policy.
+		// This fake node reports the same key, but does not serve the signed policies.
 		description := browse(t, "http://"+address+wire.PathRegistry, nil, 200, next)
 		unsigned := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != wire.PathRegistry {
@@ -92,14 +93,15 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK,
 			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "The nodes claim ["+next+"]")
 
-		// Its word still counts against the chain that another node shows.
+		// If the fake node's keys contradict the signed policies that another node serves, zone entry still reports the conflict.
 		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
 		both := entry + " --endpoint http://" + address + "," + unsigned.URL
 		p.resultOf("%s", both).expect(program.ExitOK, "!"+conflict)
 		description = strings.ReplaceAll(description, next, p.runLine("key new --out ./other.pem"))
 		p.resultOf("%s", both).expect(program.ExitOK, conflict)
 
-		// A successor has no first policy. Its chain begins with a policy that one of its own keys has signed.
+		// A successor operator does not have the registry's first policy. Its policy chain starts at a policy that one of its own
+		// keys has signed.
 		settings := string(rogue.Must(os.ReadFile(p.file("D/n1/node.yaml"))))
 		p.writeFile("D/n1/node.yaml", strings.Replace(settings, "\npolicy:", "\n# policy:", 1))
 		p.resultOf(entry).expect(program.ExitOK, next, "!WARNING")
@@ -124,15 +126,15 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf("%s", successor).expect(program.ExitOK, `"successor": "`+next, "!"+keepsZoneKeys)
 
-		// A restore of the successor's own log is no takeover.
+		// A restore of the successor's own log is not a takeover.
 		who.FormerCheckpoints = append(who.FormerCheckpoints, "xa.example/xa/1\n")
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "previous operator's keys with --drop-key")
 
-		// Nor is an entry for a log in which the successor has signed a policy.
+		// An entry is also not a takeover if the successor has already signed a policy in that log.
 		p.runLine("policy next --key ./next.pem --out ./3.jwt")
 		p.runLine("policy submit --config ./alone.yaml ./3.jwt")
-		who.Timeline.Epoch = 0 // that of the real node's log
+		who.Timeline.Epoch = 0 // the timeline number of the real node's log
 		who.FormerCheckpoints = who.FormerCheckpoints[:1]
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf(entry+" --successor ./next.pem --registry %s", unsigned.URL).expect(program.ExitOK,

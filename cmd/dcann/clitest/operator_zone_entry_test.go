@@ -15,10 +15,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// zoneBoard is the board of a zone with the country xa.
+// zoneBoard is the board of a root zone that lists the country xa.
 type zoneBoard struct{ *emigrant }
 
-// writeEntry makes an entry of xa a minute after the last step, and returns its file.
+// writeEntry waits a minute, runs zone entry for xa with flags, and returns the path of the saved entry.
 func (b zoneBoard) writeEntry(name, flags string) string {
 	time.Sleep(time.Minute)
 	return b.writeFile(name+".entry", b.runLine("zone entry --cluster ./xa --endpoint %s %s", b.urls["xa"], flags))
@@ -30,13 +30,13 @@ func (b zoneBoard) propose(entry string) commandResult {
 	return b.resultOf("zone propose --dir ./zone --reason r --decision %d --out ./%[1]d.json --country %s", b.decisions, entry)
 }
 
-// decide publishes an entry, and returns the country as the zone then has it.
+// decide proposes, signs and publishes an entry, and returns xa as the new zone lists it. The proposal's output must match says.
 func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.t.Helper()
 	b.propose(entry).expect(program.ExitOK, says...)
 	b.runLine("zone sign --dir ./zone --zone-root ./zone/1.root.json --key ./board ./%d.json", b.decisions)
 	b.runLine("zone publish --dir ./zone --key ./online ./%d.json", b.decisions)
-	time.Sleep(5 * time.Second) // virtual time, in which the node refreshes the zone
+	time.Sleep(5 * time.Second) // let the node refresh the zone
 	return rogue.Must(board.Published(federation.Dir(b.file("zone")), nil)).Find("xa")
 }
 
@@ -60,14 +60,15 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 		b.resultOf("zone propose --dir ./zone --out ./none.json --country %s", keys).expect(program.ExitUsage, "with --decision")
 		b.decide(keys)
 
-		// Both keys are in the zone before the policy has them.
+		// A routine entry keeps the two added keys in the zone, although the policy does not list them yet.
 		c := b.decide(b.writeEntry("routine", "--contact desk"), "which its entry does not list")
 		expectKeys(t, c, 2, 2)
 		if c.Cosigner.Key == "" || c.Operator != "xa" || c.Contact != "desk" {
 			t.Errorf("got %+v, want the cosigner and the operator as before, and the new contact", c)
 		}
 
-		// An entry of 0.19.0, or from a text editor, does not say what an omitted key means.
+		// An entry written by release 0.19.0 or by hand does not say whether an omitted key should be dropped, so it needs
+		// --overwrite.
 		listed := *c
 		listed.Logs = listed.Logs[:1]
 		byHand := b.writeFile("by-hand.entry", string(rogue.Must(json.Marshal(listed))))
@@ -83,13 +84,14 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 			t.Errorf("the zone still has the cosigner %s", c.Cosigner.Key)
 		}
 
-		// A signed policy drops a key.
+		// A key that a signed policy withdraws is dropped from the zone.
 		b.changePolicy("--key ./xa/accreditation.pem --withdraw ./xa/accreditation.pem --accreditation ./safe")
 		expectKeys(t, b.decide(b.writeEntry("withdrawn", "")), 1, 1)
 	})
 }
 
-// The first policy lists no checkpoint key, so no policy names the key that the second one replaces.
+// The first policy lists no checkpoint key, so the key that the second policy replaces appears in no policy. The zone entry must
+// still retire that key.
 func TestZoneEntryEndsKeyThatNoPolicyListed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
@@ -105,7 +107,7 @@ func TestZoneEntryEndsKeyThatNoPolicyListed(t *testing.T) {
 			t.Errorf("the zone has the keys %s, want only %s", keys, next)
 		}
 
-		// The key of the next rotation is not in the policy either, and must stay.
+		// A key that was added for the next rotation is not in the policy either, but must stay in the zone.
 		b.decide(b.writeEntry("third", "--add-checkpoint-key ./safe"))
 		expectKeys(t, b.decide(b.writeEntry("routine", "--contact desk")), 2, 1)
 	})
@@ -118,9 +120,9 @@ func TestOldZoneEntryUndoesNoLaterDecision(t *testing.T) {
 		spareKey := b.writeEntry("spare", "--add-accreditation-key ./safe")
 		b.decide(b.writeEntry("new-contact", "--contact second"))
 		b.propose(oldContact).expect(program.ExitUsage, "would undo the change of its contact", "--overwrite")
-		b.propose(oldContact+" --overwrite").expect(program.ExitOK, `"first"`) // it names no operator
+		b.propose(oldContact+" --overwrite").expect(program.ExitOK, `"first"`) // the entry sets only the contact
 
-		// This entry has waited as long, but is about something else.
+		// This entry is just as old, but is accepted because it does not touch the contact.
 		if c := b.decide(spareKey); c.Contact != "second" || len(c.Accreditation) != 2 {
 			t.Errorf("got %+v, want the second contact and the spare key", c)
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// The keeper's server is rebuilt from a copy of the zone that lacks the board's last decision, and its root.
+// The keeper's server is rebuilt from an old copy of the zone, which lacks the board's last decision and the new root. The keeper
+// must fetch both from the nodes.
 func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -21,7 +22,7 @@ func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 			e.runLine("zone sign --dir ./zone --zone-root ./zone/1.root.json --key ./%s ./1.json", member)
 		}
 		e.runLine("zone publish --dir ./zone --key ./online ./1.json")
-		time.Sleep(5 * time.Second) // virtual time, in which the node refreshes the zone
+		time.Sleep(5 * time.Second) // let the node refresh the zone
 
 		e.expectExit(2, "holds no certificate", e.words("zone keep --dir ./early --data ./early.data --key ./online --ca ./1.json")...)
 
@@ -43,7 +44,7 @@ func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 			t.Errorf("the keeper warns although the node has answered: %s", keeper.Log())
 		}
 
-		// A keeper that starts while no node answers catches up later.
+		// A keeper that starts while all nodes are down catches up later.
 		e.nodes["xa"].Stop(os.Interrupt)
 		late := keep("late")
 		if hasDecision(late) {

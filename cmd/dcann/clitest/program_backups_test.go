@@ -28,14 +28,14 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 
 		// Commands can use each entry of f.vars as $NAME. $recipient ends up as the public key of $identity, the second key.
 		for _, name := range []string{"wrongIdentity", "identity"} {
-			identity, err := age.GenerateHybridIdentity() // the other tests have classic keys
+			identity, err := age.GenerateHybridIdentity() // the other tests use X25519 keys
 			f.check(err)
 			f.vars[name] = f.alice.writeFile(name, identity.String())
 			f.vars["recipient"] = identity.Recipient().String()
 		}
 		f.vars["settings"] = f.alice.writeFile("node.yaml", "data: restored-node\nadmin: off\n")
 
-		// All three share the directory, so each must leave the others' files alone.
+		// The three servers share one backup directory, so each must leave the others' files alone.
 		var kept []string
 		for _, server := range []struct{ name, backup, restore, file string }{
 			{
@@ -92,8 +92,8 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	})
 }
 
-// checkEncryptedRestore checks that showing, rehearsing and restoring a backup each need the right identity and the
-// whole file.
+// checkEncryptedRestore checks that backup show, a test restore and a real restore each need the right age identity and the
+// complete file.
 func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	whole, err := os.ReadFile(path)
 	f.check(err)

@@ -16,7 +16,8 @@ var (
 	checkName   = regexp.MustCompile("`([a-z-]+)`")
 )
 
-// TestChecksTable keeps the manual's list of a node's checks in step. The other servers are in TestEveryServerListsItsChecks.
+// TestChecksTable compares the manual's list of a node's checks with the node's metrics. TestEveryServerListsItsChecks covers the
+// other servers.
 func TestChecksTable(t *testing.T) {
 	t.Parallel()
 	address, _ := devNode(t)

@@ -88,7 +88,7 @@ func fieldDocs(t reflect.Type) ([]fieldDoc, error) {
 			return nil, fmt.Errorf("%s.%s has missing or unknown tags: see \"A new setting\" in ARCHITECTURE.md", t, declared.Name)
 		case field.Doc != nil:
 			docs = append(docs, fieldDoc{[]string{declared.Name}, field.Doc.Text()})
-		case len(docs) > 0 && strings.Contains(docs[len(docs)-1].text, declared.Name): // the comment above is for both
+		case len(docs) > 0 && strings.Contains(docs[len(docs)-1].text, declared.Name): // shares the previous field's comment
 			docs[len(docs)-1].fields = append(docs[len(docs)-1].fields, declared.Name)
 		default:
 			return nil, fmt.Errorf("%s.%s needs a comment, which becomes its section of the manual", t, declared.Name)
@@ -97,11 +97,11 @@ func fieldDocs(t reflect.Type) ([]fieldDoc, error) {
 	return docs, nil
 }
 
-// wellTagged matches the tags of a setting if none is misspelt.
+// wellTagged matches a setting's struct tag if it has only known keys and options.
 var wellTagged = regexp.MustCompile(
 	`^( ?((flag|default|min|max|never|arg|help):"[^"]+"|setting:"(,?(path|size|rate|commas|shared|own))+"))+$`)
 
-// flagOf returns the name of the flag for a field of node.Config, or "" if the field is hidden by another of its name.
+// flagOf returns the flag name for a field of node.Config, or "" if another field of the same name shadows it.
 func flagOf(name string) string {
 	config := reflect.ValueOf(new(node.Config))
 	for _, f := range settingtag.Fields(config.Interface()) {
@@ -150,8 +150,8 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// allFields returns the names of all fields, longest first, so that the pattern prefers a whole name to its
-// beginning.
+// allFields returns the names of all fields, longest first, so that a regexp alternation matches a whole name before any prefix
+// of it.
 func allFields(docs []fieldDoc) (list []string) {
 	for _, d := range docs {
 		list = append(list, d.fields...)

@@ -14,13 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// traffic records what commands send to the servers of a federation, which are all a round trip away.
+// traffic records the requests and connections that commands make to a federation's servers. It delays each request, to simulate
+// a round trip.
 type traffic struct {
 	mu          sync.Mutex
 	requests    []string // METHOD PATH?QUERY
 	connections map[string]int
 	zoneDone    bool     // the zone's timestamp has been served
-	early       []string // the requests that began before
+	early       []string // the requests that began before zoneDone was set
 }
 
 func (tr *traffic) reset() {
@@ -43,7 +44,7 @@ func (tr *traffic) pass(w http.ResponseWriter, r *http.Request, backend http.Han
 
 	time.Sleep(300 * time.Millisecond)
 	if r.URL.Path == "/timestamp.json" {
-		time.Sleep(time.Second) // the registry has answered all that does not wait for the zone
+		time.Sleep(time.Second) // let all requests that do not wait for the zone finish first
 		tr.mu.Lock()
 		tr.zoneDone = true
 		tr.mu.Unlock()
@@ -51,7 +52,7 @@ func (tr *traffic) pass(w http.ResponseWriter, r *http.Request, backend http.Han
 	backend.ServeHTTP(w, r)
 }
 
-// serve starts a server of HTTP/2 before a backend.
+// serve starts an HTTP/2 server in front of backend, and counts its connections under name.
 func (tr *traffic) serve(t *testing.T, name string, backend http.Handler) *httptest.Server {
 	server := unstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { tr.pass(w, r, backend) }))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
@@ -67,8 +68,8 @@ func (tr *traffic) serve(t *testing.T, name string, backend http.Handler) *httpt
 	return server
 }
 
-// Each command has one connection to each server, and repeats no request. It reads the registry while it refreshes the root zone,
-// and sends nothing else until then.
+// Each command opens one connection per server, and repeats no request. It reads from the registry while it refreshes the root
+// zone, but sends no write until the refresh is done.
 func TestCommandConnectsOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		tr := &traffic{connections: map[string]int{}}
@@ -127,7 +128,7 @@ func (tr *traffic) check(t *testing.T, command string) {
 	}
 }
 
-// publishZoneOf publishes a root zone with the deployment's registry, which is to be reached at endpoint.
+// publishZoneOf publishes a root zone that lists the deployment's registry at endpoint.
 func publishZoneOf(d *deployment, admin *person, endpoint string) {
 	c, err := client.New(d.address, client.Options{Retry: waitTimeout})
 	d.check(err)
