@@ -1,9 +1,9 @@
-// Package importer has the JavaScript modules that turn the exports of banks and shops into records.
+// Package importer embeds the JavaScript modules that convert data exports from banks and shops into records.
 package importer
 
 import "embed"
 
-// Modules has the files *.js of this directory, and in bin the command for Node.js.
+// Modules contains this directory's JavaScript modules, and the Node.js command in bin.
 //
 //go:embed *.js bin/*.js
 var Modules embed.FS

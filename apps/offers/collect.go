@@ -18,34 +18,34 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// DefaultRefresh is how often each company is asked.
+// DefaultRefresh is the default interval between two fetches of a company's offers.
 const DefaultRefresh = 10 * time.Minute
 
 const (
-	// pace is the time between the fetches of one country. None waits for another, so a domain that hangs holds up no
-	// other, and FetchTakes bounds how many are under way.
+	// pace is the delay between starting two fetches in one country. Fetches run concurrently, so a hanging domain delays no
+	// other domain. FetchTimeout bounds the number in flight.
 	pace = 20 * time.Millisecond
 
-	outage     = time.Hour        // for so long after a fetch was due, the last good offers stand in
-	retryAfter = 30 * time.Second // a country that has not listed its companies
+	outage     = time.Hour        // how long the last valid offers stay listed after a refresh was due
+	retryAfter = 30 * time.Second // retry delay after a country's companies could not be listed
 )
 
 // Source is where a Collector finds companies. Its methods are called concurrently.
 type Source interface {
-	// Countries returns those that are believed now.
+	// Countries returns the countries that are currently trusted.
 	Countries(context.Context) []registry.Country
 
-	// Recipients returns the companies that a country lists as active.
+	// Companies returns the companies that a country lists as active.
 	Recipients(context.Context, registry.Country) ([]registry.ID, error)
 
-	// Prove returns a record as it is now.
+	// Prove returns a company's current, verified record.
 	Prove(context.Context, registry.ID) (*resolver.Result, error)
 
-	// Transport returns the guarded transport that reaches the domains of companies.
+	// Transport returns the HTTP transport for companies' domains. It must guard against SSRF: see package fetch.
 	Transport(context.Context) http.RoundTripper
 }
 
-// Collector keeps the good offers of all accredited companies. It is safe for concurrent use.
+// Collector periodically fetches and caches the valid offers of all accredited companies. It is safe for concurrent use.
 type Collector struct {
 	source  Source
 	refresh time.Duration
@@ -58,17 +58,17 @@ type Collector struct {
 
 	mu   sync.Mutex
 	held map[registry.ID]*held
-	busy map[registry.ID]bool // a fetch is under way
+	busy map[registry.ID]bool // companies with a fetch in flight
 }
 
-// held has the good offers of a company. It is immutable.
+// held is the cache entry for one company's valid offers. It is immutable.
 type held struct {
 	Company
-	expires []time.Time // of each offer
+	expires []time.Time // parallel to Company.Offers
 	fetched time.Time
 }
 
-// NewCollector returns a Collector that asks each company once in the time refresh. It does no I/O.
+// NewCollector returns a Collector that fetches each company's offers once per refresh interval. It does no I/O.
 func NewCollector(s Source, refresh time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
 	c := &Collector{source: s, refresh: refresh, log: log, changed: make(chan struct{}, 1),
 		held: map[registry.ID]*held{}, busy: map[registry.ID]bool{},
@@ -99,7 +99,7 @@ func (c *Collector) Run(ctx context.Context, publish func(List)) {
 			}
 		}
 		for country, stop := range followed {
-			if !slices.Contains(countries, country) { // it was suspended, or has left
+			if !slices.Contains(countries, country) { // the country was suspended, or has left the root zone
 				stop()
 				delete(followed, country)
 			}
@@ -120,7 +120,7 @@ func wait[T any](ctx context.Context, event <-chan T) bool {
 	}
 }
 
-// follow asks the companies of one country, round after round. Its offers go when it ends.
+// follow polls the companies of one country until ctx is done, and then drops their offers.
 func (c *Collector) follow(ctx context.Context, country registry.Country) {
 	defer c.keepOnly(country, nil)
 	var work sync.WaitGroup
@@ -150,7 +150,7 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 	}
 }
 
-// keepOnly drops the offers of a country's other companies.
+// keepOnly drops the cached offers of a country's companies, except for the companies in ids.
 func (c *Collector) keepOnly(country registry.Country, ids []registry.ID) {
 	listed := map[registry.ID]bool{}
 	for _, id := range ids {
@@ -172,7 +172,7 @@ func (c *Collector) announce() {
 	}
 }
 
-// ask renews what is held of a company, unless that is under way.
+// refreshCompany updates a company's cached offers, unless a fetch for it is already in flight.
 func (c *Collector) ask(ctx context.Context, id registry.ID) {
 	c.mu.Lock()
 	old := c.held[id]
@@ -204,7 +204,7 @@ func (c *Collector) ask(ctx context.Context, id registry.ID) {
 	}
 }
 
-// fetch returns what to hold of a company, which may be nil, and the result for the metric.
+// fetch returns a company's new cache entry, or nil to drop the entry, and the result label for the fetch metric.
 func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *held, result string) {
 	proved, err := c.source.Prove(ctx, id)
 	party := resolver.Party(proved, err)
@@ -231,7 +231,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		return nil, "none"
 	case errors.Is(err, registry.Unavailable) && old == nil:
 		return nil, "unreachable"
-	case errors.Is(err, registry.Unavailable): // the last good ones are checked again, with the present record
+	case errors.Is(err, registry.Unavailable): // revalidate the cached offers against the current record
 		h.fetched = old.fetched
 		result = "unreachable"
 		for _, text := range old.Offers {

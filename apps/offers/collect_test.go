@@ -43,7 +43,7 @@ func idOf(name string) registry.ID {
 	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))
 }
 
-// offerLine returns an offer of the company with this domain.
+// offerLine returns one line of an offers file, signed by the company with this domain.
 func offerLine(domain, id string, valid time.Duration) string {
 	l := grant.Listing{
 		ID:    id,
@@ -58,7 +58,7 @@ func offerLine(domain, id string, valid time.Duration) string {
 	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
 }
 
-// site answers the requests to one company's domain.
+// site handles the HTTP requests to one company's domain.
 type site func(*http.Request) (status int, body io.Reader)
 
 func serving(status int, text string) site {
@@ -69,13 +69,13 @@ type readFunc func([]byte) (int, error)
 
 func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 
-// fakeCountry is a country and the domains of its companies, without a network. Its time is that of synctest.
+// fakeCountry is an in-memory Source: one country's registry and its companies' domains. It runs on synctest's clock.
 type fakeCountry struct {
 	mu        sync.Mutex
 	domains   []string // in the order in which the country lists them
 	sites     map[string]site
-	suspended string // a domain
-	down      bool   // the country does not answer
+	suspended string // the domain of the suspended company, if any
+	down      bool   // listing the companies fails
 	untrusted bool   // the country is not trusted
 	list      List
 }
@@ -202,7 +202,7 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 		// This domain serves an offer of another company.
 		w.set("copies.example", serving(200, offerLine("good.example", "copied", time.Hour)))
 
-		// Only the first 20 lines of a file count.
+		// Only the first 20 lines of a file are read.
 		w.set("many.example", serving(200, strings.Repeat("rubbish\n", 19)+offerLine("many.example", "the-20th", time.Hour)+
 			offerLine("many.example", "the-21st", time.Hour)))
 
@@ -232,9 +232,9 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		w.set("b.example", b)
 		expect := startCollector(t, w)
 		expect(time.Second, "a b short")
-		expect(30*time.Second, "a b") // between two rounds
+		expect(30*time.Second, "a b") // the short offer expires without waiting for the next fetch
 
-		// A domain that fails keeps its offers for a while. One that answers 404 loses them at once.
+		// After a server error, a company's offers stay listed for the outage period. After a 404, they are dropped at once.
 		w.set("a.example", serving(503, ""))
 		w.set("b.example", serving(404, ""))
 		expect(round, "a")
@@ -245,7 +245,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 
 		// A suspended company loses its offers in the next round, even while its domain fails.
 		w.set("a.example", serving(503, ""))
-		w.locked(func() { w.suspended = "a.example" }) // although the country lists it
+		w.locked(func() { w.suspended = "a.example" }) // the country's list of active companies still includes it
 		expect(round, "b")
 
 		// While the registry is down, offers stay until the collector's outage period is over.
@@ -255,7 +255,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		w.locked(func() { w.down = false })
 		expect(round, "b")
 
-		// A change of trust in the country applies without waiting for a round.
+		// Distrusting or trusting the country takes effect without waiting for the next fetch.
 		w.locked(func() { w.untrusted = true })
 		expect(2*time.Second, "")
 		w.locked(func() { w.untrusted = false })

@@ -10,25 +10,25 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// FetchTakes is the longest that a company's domain may take for its whole answer.
+// FetchTimeout limits the time to fetch one company's offers, including the response body.
 const FetchTakes = 10 * time.Second
 
-// Fetch returns the file of offers on a company's accredited domain, for grant.CheckOffers. The company has chosen the
-// address, so transport must be guarded: see package fetch. The errors are those of Get.
+// Fetch downloads the offers file from a company's accredited domain, to be passed to grant.CheckOffers. The company chooses the
+// address, so transport must guard against SSRF: see package fetch. It returns the same errors as Get.
 func Fetch(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTakes)
 	defer cancel()
 	return Get(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)
 }
 
-// Get returns a file of at most so many bytes. It follows no redirect. The error's kind is NotFound, TooLarge, Invalid
+// Get downloads a file of at most maxBytes bytes, without following redirects. The error's kind is NotFound, TooLarge, Invalid
 // for a redirect, or Unavailable.
-func Get(ctx context.Context, transport http.RoundTripper, url string, most int) ([]byte, error) {
+func Get(ctx context.Context, transport http.RoundTripper, url string, maxBytes int) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, registry.Errorf(registry.Invalid, "%v", err)
 	}
-	request.Close = true // a host asks thousands of domains, each once in a long while
+	request.Close = true // no keep-alive: the collector contacts thousands of domains, each only rarely
 	answer, err := transport.RoundTrip(request)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable, "%s: %v", url, err)
@@ -44,12 +44,12 @@ func Get(ctx context.Context, transport http.RoundTripper, url string, most int)
 		return nil, registry.Errorf(registry.Unavailable, "%s answers %d", url, status)
 	}
 
-	body, err := io.ReadAll(io.LimitReader(answer.Body, int64(most)+1))
+	body, err := io.ReadAll(io.LimitReader(answer.Body, int64(maxBytes)+1))
 	switch {
 	case err != nil:
 		return nil, registry.Errorf(registry.Unavailable, "%s: %v", url, err)
-	case len(body) > most:
-		return nil, registry.Errorf(registry.TooLarge, "%s has more than %d KiB", url, most>>10)
+	case len(body) > maxBytes:
+		return nil, registry.Errorf(registry.TooLarge, "%s has more than %d KiB", url, maxBytes>>10)
 	}
 	return body, nil
 }

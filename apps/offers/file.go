@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// File is the file of offers that a company serves at grant.PathOffers. It keeps comments and empty lines.
+// File is the offers file that a company serves at grant.PathOffers. Editing it preserves comments and empty lines.
 type File struct {
 	Path  string
 	lines []fileLine
@@ -29,14 +29,14 @@ type fileLine struct {
 	offer *grant.Offer // nil for a comment
 }
 
-// FileError says that a file cannot be used, or cannot take an offer. Trying again does not help.
+// FileError is returned if an offers file is unusable, or an offer cannot be added to it. Retrying does not help.
 type FileError struct{ error }
 
 func (e FileError) Unwrap() error { return e.error }
 
 func fileErrorf(format string, args ...any) error { return FileError{fmt.Errorf(format, args...)} }
 
-// ErrFull says that a file has no room for another offer.
+// ErrFull is returned if a file already has the maximum number of offers.
 var ErrFull = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
 
 // ReadFile reads a file of offers. It refuses a line that is neither an offer nor a comment, so that EditFile never
@@ -60,8 +60,8 @@ func ReadFile(path string) (*File, error) {
 	return f, nil
 }
 
-// EditFile reads the file at path, calls edit, and writes the file unless edit fails. It creates a missing file. A lock
-// beside the file keeps other processes out meanwhile.
+// EditFile reads the file at path, calls edit, and writes the file unless edit fails. It creates a missing file. A lock file next
+// to it excludes other processes during the edit.
 func EditFile(path string, edit func(*File) error) (*File, error) {
 	unlock, err := lockedfile.MutexAt(path + ".lock").Lock()
 	if err != nil {
@@ -88,7 +88,7 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	return f, write(path, []byte(text.String()))
 }
 
-// Lines returns the offers with the numbers of their lines.
+// Lines returns the offers with their line numbers.
 func (f *File) Lines() (lines []grant.OfferLine) {
 	for i, l := range f.lines {
 		if l.offer != nil {
@@ -98,7 +98,7 @@ func (f *File) Lines() (lines []grant.OfferLine) {
 	return lines
 }
 
-// Offers returns the offers, in the order of the file.
+// Offers returns the offers in file order.
 func (f *File) Offers() (all []*grant.Offer) {
 	for _, l := range f.lines {
 		if l.offer != nil {
@@ -108,7 +108,7 @@ func (f *File) Offers() (all []*grant.Offer) {
 	return all
 }
 
-// Named returns the offers with these ids. The error's kind is NotFound.
+// OffersByID returns the offers with the given IDs. If an ID is unknown, the error's kind is NotFound.
 func (f *File) Named(ids []string) (named []*grant.Offer, _ error) {
 	var known []string
 	for _, o := range f.Offers() {

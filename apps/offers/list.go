@@ -1,6 +1,6 @@
-// Package offers brings the offers of companies to a holder. Fetch gets those of one company. A Collector
-// gathers those of all into a List, which the wallet's host serves. Rank matches a List with her tags and wishes, on her
-// own machine. Start reading at list.go.
+// Package offers delivers companies' offers to holders. Fetch downloads one company's offers. A Collector gathers all companies'
+// offers into a List, which the wallet host serves. Rank matches a List against the holder's tags and wishes, on the holder's own
+// machine. Start reading at list.go.
 package offers
 
 import (
@@ -13,42 +13,42 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The route of the list at a wallet's host, and the limits of the list.
+// The URL path at which a wallet host serves the offer list, and the list's size limits.
 const (
 	Path = "/v1/offers"
 
-	MaxListed    = 20_000   // offers
-	MaxListBytes = 32 << 20 // not compressed
+	MaxListed    = 20_000   // number of offers
+	MaxListBytes = 32 << 20 // before compression
 )
 
-// List is the answer at Path.
+// List is the response body of GET /v1/offers.
 type List struct {
 	V         int       `json:"v"`
-	Companies []Company `json:"companies"`        // by identifier
-	Omitted   int       `json:"omitted,omitzero"` // good offers that the limits of the list have left out
+	Companies []Company `json:"companies"`        // sorted by ID
+	Omitted   int       `json:"omitted,omitzero"` // number of valid offers dropped to fit the size limits
 }
 
-// Company has the offers of one company, with its record as the host has proved it. So a wallet needs no look-up, which
-// would tell the host what she looks at.
+// Company holds one company's offers, and its record as verified by the wallet host. Including the record saves the wallet a
+// lookup, which would reveal to the host which offers the holder views.
 type Company struct {
 	ID             registry.ID              `json:"id"`
-	Record         jsontext.Value           `json:"record"` // as signed
+	Record         jsontext.Value           `json:"record"` // the exact bytes that were signed
 	Organisation   wire.AccreditationStatus `json:"organisation"`
 	AccreditedUses []registry.Purpose       `json:"accreditedUses"`
 	Offers         []string                 `json:"offers"` // in the order of the company's file
 }
 
-// Listed is an offer of a List. It may still be forged: see Check.
+// ListedOffer is an offer from a List. Its signature is unverified until Check is called.
 type Listed struct {
 	*grant.Offer
-	Party *grant.Party // its company, by the host's word
+	Party *grant.Party // the offering company, as reported by the wallet host
 }
 
-// Check checks the offer with the record that the List has of its company.
+// Check verifies the offer against the company record that came with the List.
 func (l Listed) Check(now time.Time) error { return l.Offer.Check(*l.Party, now) }
 
-// ParseList returns the offers of a List that have the right form and have not expired. It leaves the others out, since
-// a later release may know them. The error's kind is Invalid.
+// ParseList returns the well-formed, unexpired offers in a List. It skips other offers without an error, since they may use a
+// later release's format. The error's kind is Invalid.
 func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 	var list List
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// publishChanges makes a List whenever a company's offers change, or one of them ends.
+// publishChanges publishes a new List whenever a company's offers change or an offer expires.
 func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 	for {
 		began := time.Now()
@@ -27,7 +27,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 		}
 		c.listed.Set(float64(count))
 
-		if !wait(ctx, time.After(4*time.Since(began))) { // a long list takes a second, and the host has other work
+		if !wait(ctx, time.After(4*time.Since(began))) { // limits publishing to a fifth of the time, since a long list takes a second
 			return
 		}
 		select {
@@ -39,7 +39,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 	}
 }
 
-// inForce returns the companies with the offers that count now, and when the first of those may stop to count.
+// inForce returns the companies with their currently valid offers, and the earliest time at which an offer may expire.
 func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time) {
 	c.mu.Lock()
 	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return timeutil.Between(h.fetched, now) >= c.refresh+outage })
@@ -64,11 +64,12 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 	return companies, slices.MinFunc(ends, time.Time.Compare)
 }
 
-// limited takes the first offer of each company, then the second, and so on. So those with many offers lose first.
+// limited builds a List within the given limits on offers and bytes. It picks offers round-robin across companies, so the
+// companies with the most offers are trimmed first.
 func limited(companies []Company, most, bytes int) List {
 	list := List{V: 1}
 	taken := make([]int, len(companies))
-	bytes -= 100 // for the members of the List itself
+	bytes -= 100 // reserved for the List's own JSON members
 	for turn := range grant.MaxOffers {
 		for i, company := range companies {
 			if turn >= len(company.Offers) {
@@ -78,7 +79,7 @@ func limited(companies []Company, most, bytes int) List {
 			size := len(company.Offers[turn]) + len(`"",`)
 			if turn == 0 {
 				company.Offers = nil
-				head, _ := json.Marshal(company) // it was read from JSON
+				head, _ := json.Marshal(company) // cannot fail: the values were decoded from JSON
 				size += len(head) + 1
 			}
 

@@ -13,20 +13,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Ranked is an offer with the reasons for showing it to her. It has none if it does not match.
+// RankedOffer is an offer with the wishes and tags that it matches. Both are empty if the offer matches nothing.
 type Ranked struct {
 	Listed
-	Wishes, Tags []string // hers, which the offer matches
+	Wishes, Tags []string // the holder's wishes and tags that match the offer
 
 	worth *big.Int // money in ten-thousandths, or a discount in percent
 	group string   // the currency, or empty
 }
 
-// Matches reports whether the offer fits one of her wishes or tags.
+// Matches reports whether the offer matches any of the holder's wishes or tags.
 func (r Ranked) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
 
-// Rank matches offers with the holder's tags and wishes, and orders them by what the holder gets. apps/DESIGN.md has the rules.
-// registry/client/js/matching.js does the same, and testdata/vectors.json holds both to it.
+// Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
+// the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.
 func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked {
 	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Over(today) })
 	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
@@ -76,8 +76,8 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 	return ranked
 }
 
-// worth returns what she gets over the whole life of the grant. A payment for each access counts once, since the
-// company need not come back.
+// worth returns the offer's value to the holder over the grant's whole lifetime. A per-access payment is counted once, since the
+// company may never access the data again.
 func worth(o Listed) (_ *big.Int, currency string) {
 	c := o.Consideration
 	if c == nil {
@@ -93,18 +93,18 @@ func worth(o Listed) (_ *big.Int, currency string) {
 		amount.Mul(amount, big.NewInt(int64(o.Life)))
 		amount.Quo(amount, big.NewInt(int64(period)))
 	}
-	if amount.Sign() == 0 { // or a promise of nothing would come before each discount
+	if amount.Sign() == 0 { // otherwise an offer of zero money would rank above every discount
 		return amount, ""
 	}
 	return amount, c.Currency
 }
 
-// fillers are the words of English and German that say nothing about what is wanted.
+// fillers lists the English and German stop words, which matching ignores.
 var fillers = strings.Fields(`a an and for i in like my need new of on or some the to want with would
 	brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
 	suche und von zu`)
 
-// Words returns the words of a text that count for a match: in lower case, without accents and without a plural s.
+// Keywords returns the words of text that are used for matching: in lower case, without accents, plural s or stop words.
 func Words(text string) (words []string) {
 	plain := strings.Map(func(c rune) rune {
 		if unicode.IsMark(c) || c == '\'' || c == '’' {

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Words splits a text into search words, and Rank orders offers by how well they match a holder's wishes and tags. The
-// vectors list the offers in the wanted order. apps/webwallet/test/offers.mjs tests the JavaScript client with them
-// too.
+// Keywords splits a text into search words, and Rank matches offers against a holder's wishes and tags, and sorts them. The
+// vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
+// client.
 func TestMatchingVectors(t *testing.T) {
 	var vectors struct {
 		Words map[string][]string
@@ -24,7 +24,7 @@ func TestMatchingVectors(t *testing.T) {
 			Wishes []Wish
 			Offers []struct {
 				ID, Title          string
-				Tags, Wishes, Hers []string // the offer's tags, and the holder's wishes and tags that it must match
+				Tags, Wishes, Hers []string // Tags are the offer's; Wishes and Hers are the holder's wishes and tags that should match
 				Life               registry.Days
 				Gives              *grant.Consideration
 			}
@@ -41,7 +41,7 @@ func TestMatchingVectors(t *testing.T) {
 		}
 	}
 
-	// Rank gets the offers in reverse, so that it has to sort them.
+	// Pass the offers in reverse order, so that Rank has to sort them.
 	var all []Listed
 	for _, v := range slices.Backward(vectors.Rank.Offers) {
 		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
@@ -62,8 +62,8 @@ func TestMatchingVectors(t *testing.T) {
 	}
 }
 
-// A wish is what a holder looks for, with an optional last day. A month means its last day. Each value in the table is the
-// wanted day, or "refused".
+// A wish is a holder's search text, with an optional end date. A month stands for its last day. Each value in the table is the
+// expected end date, or "refused".
 func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	type input struct{ text, until string }

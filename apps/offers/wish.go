@@ -9,25 +9,25 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// The limits of wishes.
+// Limits on the number and the length of a holder's wishes.
 const (
 	MaxWishes = 100
 	MaxWish   = 100 // characters
 )
 
-// Wish is something that she looks for.
+// Wish is a holder's saved search for offers, such as "a bicycle".
 type Wish struct {
 	Text  string `json:"text"`
-	Until string `json:"until,omitzero"` // its last day, such as 2027-03-31
+	Until string `json:"until,omitzero"` // the last day on which the wish applies, such as 2027-03-31
 }
 
-// Over reports whether the wish's last day is before today.
+// Expired reports whether the wish's last day is before today.
 func (w Wish) Over(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
-// NewWish reads a wish as it is typed. until is empty, a day, or a month; a month without a year is the next of that name.
-// If it is empty, the text may end with it: "a bicycle, until March". The error's kind is Invalid.
+// NewWish parses a wish as the holder typed it. until is empty, a day, or a month; a month without a year means its next
+// occurrence. If until is empty, text may include the end date: "a bicycle, until March". The error's kind is Invalid.
 func NewWish(text, until string, today time.Time) (Wish, error) {
 	w := Wish{Text: names.Normal(strings.Join(strings.Fields(text), " "))}
 	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {

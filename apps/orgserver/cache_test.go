@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A server keeps only evidence of misbehaviour on disk. The other shelves (kinds of entries) stay in memory, because they
-// would list the passports that use the server.
+// A server writes only evidence of misbehaviour to disk. All other kinds of cache entry stay in memory, because they would reveal
+// which passports use the server.
 func TestCachePersistsOnlyEvidence(t *testing.T) {
 	disk := resolver.Dir(t.TempDir())
 	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
@@ -27,7 +27,8 @@ func TestCachePersistsOnlyEvidence(t *testing.T) {
 	}
 }
 
-// A provider's record is used for each read. It stays while three times as many passports as fit pass through the cache.
+// Every read needs the provider's record. That record must not be evicted while three times the cache's capacity in passports is
+// inserted.
 func TestCacheKeepsTheRecordInUse(t *testing.T) {
 	c := newCache(nil)
 	put := func(i int) (k resolver.Key) {

@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// This file has an organisation's private addresses: the one for monitors, and the operator's socket.
+// This file serves the two private listeners: the monitoring address and the admin socket.
 
-// openWithProbes opens the application. That can take longer than a startup probe allows, as when a gate replays its journal. So
-// meanwhile the address for monitors answers that the server is alive, but not ready.
+// openWithProbes opens the application. Opening can take longer than a startup probe allows, for example when a gate replays its
+// revocation journal. Meanwhile, a temporary listener on the monitoring address reports the server as alive but not ready.
 func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error) {
 	var answering sync.WaitGroup
 	defer answering.Wait()
@@ -33,7 +33,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 		}
 		l, err := httpservice.ListenTCP(s.Monitor)
 		if err != nil {
-			return // listenPrivately reports it
+			return // listenPrivately will report the same error
 		}
 
 		starting := fmt.Errorf("the %s %w", s.Name, readiness.ErrStarting)
@@ -43,15 +43,16 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 		})
 		probes := s.Probes(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
-		_ = httpservice.ServeUntil(opening, httpservice.HTTPServer(probes, s.Log), l, 0, s.Log) // the server starts without it
+		_ = httpservice.ServeUntil(opening, httpservice.HTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
 	})
 	return open(ctx, s)
 }
 
-// slowOpening is how long an application may take to open before monitors are told to wait.
+// slowOpening is how long openWithProbes waits before it starts the temporary probe listener.
 const slowOpening = 250 * time.Millisecond
 
-// listenPrivately binds both addresses, and adds the jobs that serve them to own. It returns them as the ready file has them.
+// listenPrivately binds the admin socket and the monitoring address, and adds the jobs that serve them to own. It returns the
+// bound addresses in the format of the ready file.
 func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
@@ -73,7 +74,7 @@ func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error)
 		l, err := httpservice.ListenTCP(s.Monitor)
 		if err != nil {
 			if socket != nil {
-				_ = socket.Close() // it has had no call
+				_ = socket.Close() // no request has been served yet
 			}
 			return bound, httpservice.Unopened("monitor "+s.Monitor, err)
 		}

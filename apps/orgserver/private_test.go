@@ -27,7 +27,7 @@ func expectStatus(url string, want int) error {
 	return nil
 }
 
-// While a server opens its data, it answers that it is alive but not ready.
+// While a server opens its data, its probes report that it is alive but not ready.
 func TestSlowStartupServesProbes(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {

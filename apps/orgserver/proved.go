@@ -24,16 +24,18 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// Proved returns an Opener that calls open only once the organisation's proved record lists the key, and answers 503 until then.
-// It sets Server.Resolver, counts the public requests, and limits each address to rate a second, if that is positive. Of the parts
-// it uses Public, Admin, Run, Close, Checks and Describe.
+// OpenWhenKeyVerified returns an Opener that delays open until the organisation's verified record lists the server's signing key.
+// Until then, requests get status 503.
+//
+// It also sets Server.Resolver, counts public requests, and limits each client address to rate requests per second if rate is
+// positive. Only Public, Admin, Run, Close, Checks and Describe are used from the Parts that open returns.
 func Proved(open Opener, rate float64) Opener { return (&proved{openRole: open, rate: rate}).open }
 
 type proved struct {
 	openRole Opener
 	rate     float64
-	parts    atomic.Pointer[Parts] // nil until the role is open
-	waiting  atomic.Pointer[error] // why it is not
+	parts    atomic.Pointer[Parts] // nil until openRole has succeeded
+	waiting  atomic.Pointer[error] // the reason why parts is still nil
 }
 
 func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
@@ -64,8 +66,8 @@ func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
 		}}, nil
 }
 
-// NewOutageResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it answers with
-// proofs of up to this age. The caller closes it.
+// NewOutageResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it serves cached
+// proofs up to maxStale old. The caller must close it.
 func (s *Server) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
 	options := s.resolving
 	options.MaxStale = maxStale
@@ -74,7 +76,7 @@ func (s *Server) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
 	return r
 }
 
-// front returns a wrapper that counts requests, and limits those of each address.
+// front returns middleware that counts requests, and rate-limits each client address.
 func (p *proved) front(s *Server) func(http.Handler) http.Handler {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_" + s.Name + "_requests_total",
 		Help: "Requests to the public address, by status."}, []string{"code"})
@@ -123,7 +125,7 @@ func (p *proved) checks() readiness.List {
 	return append(parts.Checks(), readiness.Fail.Check("key"))
 }
 
-// run opens the role as soon as its key is proved, and runs it until ctx is done.
+// run waits until the signing key is verified, then opens the application and runs it until ctx is done.
 func (p *proved) run(ctx context.Context, s *Server) error {
 	for pause := 20 * time.Millisecond; !p.proveKey(ctx, s); pause = min(2*pause, time.Second) {
 		if !timeutil.Sleep(ctx, pause) {
@@ -134,7 +136,7 @@ func (p *proved) run(ctx context.Context, s *Server) error {
 	parts, err := p.openRole(ctx, s)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return nil // stopped before it was open
+		return nil // the server was stopped during startup
 	case err != nil:
 		return err
 	}
@@ -143,7 +145,7 @@ func (p *proved) run(ctx context.Context, s *Server) error {
 	return parts.Run(ctx)
 }
 
-// proveKey reports whether the organisation's proved record lists the key, and completes the signer with its id.
+// proveKey reports whether the organisation's verified record lists the signing key. If so, it sets s.Signer.KeyID.
 func (p *proved) proveKey(ctx context.Context, s *Server) bool {
 	by := &s.Signer
 	self := resolver.Party(s.Resolver.Find(ctx, string(by.ID), resolver.Query{RecordOnly: true, Fresh: true}))

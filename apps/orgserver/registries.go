@@ -19,23 +19,23 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// resolverDir is the directory below a server's data that has what its resolver has proved.
+// resolverDir is the subdirectory of a server's data directory that holds the resolver's cache.
 const resolverDir = "resolver"
 
-// Registries are the registries that a server trusts.
+// Registries describes which registries a server trusts, and holds the options and cache for resolving their records.
 type Registries struct {
 	File        *trustfile.File
-	Zone        federation.Config // without a Root, the trust file alone counts
+	Zone        federation.Config // if Zone.Root is nil, only the trust file is used
 	ZoneRefresh time.Duration
-	Options     resolver.Options // the server adds Cache and OnFetch
-	Trust       resolver.Trust   // the server sets it
+	Options     resolver.Options // Server.Open sets Cache and OnFetch
+	Trust       resolver.Trust   // set by Server.Open
 
-	zone    *federation.Follower // nil with a trust file alone
+	zone    *federation.Follower // nil if only a trust file is used
 	cache   resolver.Dir
 	damaged atomic.Pointer[error] // the result of the last checkCache
 }
 
-// open completes r. The caller has locked data.
+// open sets up the cache, Trust and the root zone follower. The caller must hold the lock on the data directory.
 func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.Logger) (err error) {
 	r.cache = resolver.Dir(filepath.Join(data, resolverDir))
 	r.damaged.Store(new(error))
@@ -57,7 +57,8 @@ func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.
 	return nil
 }
 
-// checks returns the checks of the cache, the trust file and the root zone. fault is Parts.FaultLevel.
+// checks returns the readiness checks for the cache, the trust file and the root zone. fault is the severity of a damaged cache,
+// from Parts.FaultLevel.
 func (r *Registries) checks(fault readiness.Level) readiness.List {
 	list := readiness.List{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
@@ -69,10 +70,10 @@ func (r *Registries) checks(fault readiness.Level) readiness.List {
 // CacheDir returns the directory of the cached proofs.
 func (r *Registries) CacheDir() string { return string(r.cache) }
 
-// checkCache looks for a damaged file that fails every look-up in a country.
+// checkCache looks for a damaged cache file, which would make every lookup in a country fail, and records the result in
+// r.damaged.
 func (r *Registries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
 
-// close releases the root zone.
 func (r *Registries) close() {
 	if r.zone != nil {
 		r.zone.Close()

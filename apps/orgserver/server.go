@@ -1,7 +1,7 @@
-// Package orgserver adds to a server.HTTP what the servers of organisations share: a signing key, the registries that they trust,
-// an operator's socket, a private address for monitors, and the file that confirms their domain.
+// Package orgserver extends server.HTTP with the features that all organisations' servers share: a signing key, trusted
+// registries, an admin socket, a private monitoring address, and the well-known file that proves domain ownership.
 //
-// Start reading at [Server.Open]. [Proved] is for a server that can do nothing before its record lists its key.
+// Start reading at [Server.Open]. A server that cannot work until its record lists its signing key uses [OpenWhenKeyVerified].
 package orgserver
 
 import (
@@ -21,37 +21,38 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// pathDomain is the file with which a domain confirms its organisations (FORMAT.md).
+// pathDomain is the URL path of the file in which a domain lists the organisations that may claim it (FORMAT.md).
 const pathDomain = "/.well-known/dcann-organisation"
 
-// Server is the server of an organisation. Set its fields, and call Open.
+// Server is an HTTP server that an organisation runs. Set its exported fields, then call Open.
 type Server struct {
 	*server.HTTP
-	Signer     grant.Signer // it has a key id if the settings name one, or under Proved
+	Signer     grant.Signer // KeyID is empty unless the settings or OpenWhenKeyVerified set it
 	Registries *Registries
 	Clients    *limit.Clients
 
-	Title   string // what the log calls the organisation, such as provider
-	Contact string // an e-mail address for the file of the domain, or ""
-	Socket  string // the path of the operator's socket, or ""
-	Monitor string // host:port, or ""
+	Title   string // the key for the organisation's ID in the server log, such as "provider"
+	Contact string // the e-mail address to publish at pathDomain, or ""
+	Socket  string // the path of the admin socket, or ""
+	Monitor string // the monitoring address as host:port, or ""
 
-	Resolver  *resolver.Resolver          // Proved sets it; it keeps passports in memory
-	resolving resolver.Options            // of Resolver
-	traffic   *telemetry.TransportMetrics // of Resolver, and of those from NewOutageResolver
+	Resolver  *resolver.Resolver          // set by OpenWhenKeyVerified; caches passports only in memory
+	resolving resolver.Options            // the options that Resolver was created with
+	traffic   *telemetry.TransportMetrics // covers Resolver and the resolvers from NewOutageResolver
 }
 
-// Parts are what one application adds. It must set Public, Admin, Run, Checks and Close, and also Describe unless it is Proved.
+// Parts holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
+// Describe is optional only with OpenWhenKeyVerified.
 type Parts struct {
 	server.Parts
-	Admin http.Handler // for the operator's socket: see package adminrpc
+	Admin http.Handler // serves the admin socket: see package adminrpc
 }
 
-// Opener opens the data of an application. The context ends when the server stops.
+// Opener opens an application's data, and returns its handlers. The context is cancelled when the server stops.
 type Opener func(context.Context, *Server) (*Parts, error)
 
-// Open opens the application, and returns its parts with the organisation's own. Their public address has no metrics: they would
-// tell strangers when its customers are active.
+// Open opens the application, and returns its parts combined with those that all organisations' servers share. The public address
+// serves no metrics, because they would reveal when customers are active.
 func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	if err := s.Registries.open(s.Listener.Data(), s.Metrics, s.Log); err != nil {
 		return nil, err
@@ -94,14 +95,14 @@ func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	return &parts, nil
 }
 
-// watch logs each change of readiness until ctx is done, and announces the server whenever it has become ready.
+// watch logs each change in readiness until ctx is done. It calls Announce each time that the server becomes ready.
 func (s *Server) watch(ctx context.Context) {
 	said := ""
 	ready := false
 	for pause := 10 * time.Millisecond; timeutil.Sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		s.Registries.checkCache()
 		switch err := s.Checks().Err(); {
-		case errors.Is(err, httpservice.ErrStopping): // planned, so no warning
+		case errors.Is(err, httpservice.ErrStopping): // a planned shutdown needs no warning
 		case err == nil && !ready:
 			said = ""
 			ready = true
@@ -114,7 +115,8 @@ func (s *Server) watch(ctx context.Context) {
 	}
 }
 
-// confirmDomain answers at pathDomain. It does so while the server is not ready too: accreditation needs the file.
+// confirmDomain is middleware that serves the file at pathDomain. It works even while the server is not ready, because
+// accreditation needs the file.
 func (s *Server) confirmDomain(next http.Handler) http.Handler {
 	text := string(s.Signer.ID)
 	if s.Contact != "" {

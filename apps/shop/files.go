@@ -26,8 +26,8 @@ const (
 	maxBytes = 64 << 10
 )
 
-// File is the start of a vault file that is not a record file. The shop understands a JSON object with
-// amounts in euros: {"shoes":38}.
+// File holds the first maxBytes bytes of a vault file that is not a record file. The shop understands a JSON object with amounts
+// in euros: {"shoes":38}.
 type File struct {
 	Name string
 	Text []byte
@@ -53,13 +53,13 @@ func readFiles(ctx context.Context, access *company.Access) (files []File, _ err
 	return files, nil
 }
 
-// belongsToRecords reports whether a file has records, or is a wallet's note about an import of records.
+// belongsToRecords reports whether item is a record file, or the note that a wallet writes when it imports records.
 func belongsToRecords(item vault.Item) bool {
 	_, ok := shape.ParseName(item.Name)
 	return ok || strings.HasPrefix(item.Name, "imports/")
 }
 
-// readFile is a plain GET. The access's HTTP client adds the token.
+// readFile downloads up to maxBytes with a plain GET. client comes from company.Access, and adds the access token.
 func readFile(ctx context.Context, client *http.Client, url string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -90,5 +90,5 @@ func addFile(ctx context.Context, access *company.Access, product string, price 
 	if err := add(); !errors.Is(err, grant.Replaced) {
 		return err
 	}
-	return add() // the customer has changed vaults, and the access now points to the new one
+	return add() // retry: the customer has changed vaults, and access now points to the new vault
 }

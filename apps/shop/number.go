@@ -17,8 +17,8 @@ const (
 
 const numberCookie = "corner-shop-number"
 
-// askNumber requests only an identity link, with one claim. It uses a separate cookie, so that a connected customer stays
-// connected.
+// askNumber requests only the customer's mobile number, as an identity link. It uses a separate cookie, so that a connected
+// customer keeps the main session.
 func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	request, err := s.Company.Request(r.Context(), grant.Ask{
 		Links:      []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}},
@@ -54,7 +54,7 @@ func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// showWithoutNumber says why the shop has no number. A connected customer still sees the purchases.
+// showWithoutNumber shows why the mobile number was not shared. A connected customer still sees the purchases.
 func (s *Shop) showWithoutNumber(w http.ResponseWriter, r *http.Request, cause error) error {
 	var page Page
 	if access := s.accessOf(r); access != nil {

@@ -15,16 +15,16 @@ import (
 // OfferID is the ID of the shop's offer. Anyone can accept it in a wallet without visiting the shop.
 const OfferID = "beans"
 
-// survey serves the offer, and handles the grants that accept it.
+// survey serves the shop's offer, and handles the grants of customers who accept it.
 type survey struct {
 	shop   *Shop
 	offers *company.Offers
 
 	mu      sync.Mutex
-	members map[registry.ID]bool // a real shop stores each signed grant under its passport
+	members map[registry.ID]bool // passports that have accepted; a real shop would store each one's signed grant
 }
 
-// offer adds the routes of the offer to the site.
+// offer publishes the shop's offer, and registers its routes on mux.
 func (s *Shop) offer(mux *http.ServeMux) {
 	offers, err := s.Company.Publish(grant.Listing{
 		ID: OfferID, Title: "Pick our coffee", Tags: []string{"coffee", "kaffee", "groceries"},
@@ -57,8 +57,8 @@ func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	v.shop.Show(w, r, Page{Accepted: offer})
 }
 
-// readOnce reads a member's purchases only the first time. Each read costs the shop money, and the URL of the wallet's
-// response can be opened any number of times.
+// readOnce reads a customer's purchases only on the first call for that passport. Each read costs the shop money, and the URL of
+// the wallet's response can be opened any number of times.
 func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
 	passport := access.Grant().Iss
 	v.mu.Lock()

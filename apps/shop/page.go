@@ -16,21 +16,21 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Page is what a customer sees. The zero Page invites the customer to connect a passport.
+// Page holds the data for one page of the site. The zero Page invites the customer to connect a passport.
 type Page struct {
-	Vault   string // the vault that the shop has read; empty if it has read nothing
-	Country string // that of Vault, in lower case
+	Vault   string // the provider whose vault was read; empty if nothing was read
+	Country string // the vault's country code, in lower case
 
-	Err  error // why the step has failed
+	Err  error // why Step failed, or nil
 	Step Step
 	Row  string // the URL of the shop's entry in the customer's wallet
-	Hint string // shown if the customer has no purchases yet, and the grant would cover imported ones
+	Hint string // import advice, shown if there are no purchases yet and the grant would cover imported ones
 
 	Purchases  []Purchase
 	Since      string // the first month granted; empty if the grant covers all months
 	Own        int    // how many of Purchases the shop has signed
 	Incomplete bool   // some records, or whole record files, were left out
-	Files      []File // only under a grant without shapes
+	Files      []File // set only if the grant names no shapes
 
 	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages
 
@@ -40,7 +40,7 @@ type Page struct {
 // Step is what the customer was doing when an error occurred. The zero Step is connecting, or reading the vault.
 type Step int
 
-// The steps that have their own messages.
+// The steps that have their own error messages.
 const (
 	Buying Step = iota + 1
 	SharingNumber
@@ -48,7 +48,7 @@ const (
 
 const unknownProduct grant.Reason = "unknown-product"
 
-// messages explains the most common error reasons to the customer.
+// messages maps the most common error reasons to explanations for the customer.
 var messages = map[grant.Reason]string{
 	company.OfferEnded:  "That offer has ended, so we have read nothing for it. You can stop sharing in your wallet.",
 	company.Denied:      "You declined our request, so it gave us no access to your data.",
@@ -80,7 +80,7 @@ func (p Page) Status() int {
 // VaultName returns the vault with its country, as the page shows it.
 func (p Page) VaultName() string { return p.Vault + " in " + strings.ToUpper(p.Country) }
 
-// Summary says how many records the shop has read.
+// Summary describes how many purchases the shop has read, such as "3 purchases since 2026-04".
 func (p Page) Summary() string {
 	text := strconv.Itoa(len(p.Purchases)) + " purchase"
 	if len(p.Purchases) != 1 {
@@ -100,9 +100,9 @@ type view struct {
 	Products      map[string]float64
 	Spent         []spending // largest first
 	Total         float64
-	Summed        int // files that have purchases
-	Skipped       int // files that have no purchases
-	Foreign       int // purchases that are not in euros
+	Summed        int // number of files that contain purchases
+	Skipped       int // number of files that could not be parsed
+	Foreign       int // number of purchases that are not in euros
 }
 
 type spending struct {
@@ -180,5 +180,5 @@ func ShowHTML(w http.ResponseWriter, _ *http.Request, p Page) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")
 	w.WriteHeader(p.Status())
-	_ = pageTemplate.Execute(w, viewOf(p)) // an error means that the browser has gone
+	_ = pageTemplate.Execute(w, viewOf(p)) // an error means that the client has disconnected
 }

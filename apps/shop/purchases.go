@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// products has the prices, in euros.
+// products maps each product to its price in euros.
 var products = map[string]float64{"Coffee beans": 14.5, "Sourdough loaf": 4.8, "Olive oil": 11, "Dark chocolate": 3.2}
 
-// maxPurchases is how many records the shop reads for one page. A vault may have any number.
+// maxPurchases limits the records that the shop reads for one page, since a vault may hold any number of them.
 const maxPurchases = 20_000
 
 // Purchase is a record whose shape (record type) is "purchase". Decode it with a case-sensitive library: encoding/json

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// customer is Alice's browser at the shop.
+// customer simulates the browser of a customer, Alice, who visits the shop.
 type customer struct {
 	t       *testing.T
 	shop    *Shop
@@ -28,7 +28,7 @@ type customer struct {
 	approve func(*grant.Request) *grant.Grant
 }
 
-// Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
+// newCustomer starts a shop and a vault. Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
 func newCustomer(t *testing.T) *customer {
 	w := gatetest.New(t)
 	v := w.Vault(nil)
@@ -37,7 +37,8 @@ func newCustomer(t *testing.T) *customer {
 	r := w.Resolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 
-	// Alice has one old purchase, and two that are always recent. One of those is in another currency.
+	// Alice has one old purchase, and two dated far in the future so that they are always recent. One recent purchase is in
+	// dollars.
 	for month, currency := range map[string]string{"2001-01": "EUR", "2098-01": "USD", "2099-01": "EUR"} {
 		line := `{"id":"1","orderDate":"` + month + `-01","seller":"Corner Shop","name":"<b>Tea","orderQuantity":1,"price":"20.00",` +
 			`"priceCurrency":"` + currency + `","PRICE":"1"}`
@@ -82,7 +83,7 @@ func (c *customer) visit(method, address string, want ...string) *httptest.Respo
 	return answer
 }
 
-// request returns the request that the shop makes at route.
+// request visits route, and returns the grant request from the shop's redirect to the wallet.
 func (c *customer) request(route string) *grant.Request {
 	return rogue.Must(grant.ParseLink(c.visit("GET", route).Header().Get("Location")))
 }
@@ -100,13 +101,14 @@ func (c *customer) connect(route string, want ...string) *grant.Grant {
 	return g
 }
 
-// signIn answers a new request with an earlier grant, and checks the page to which Alice returns.
+// signIn responds to a new sign-in request with the existing grant g, and checks the page to which Alice returns.
 func (c *customer) signIn(device grant.Signer, g *grant.Grant, want ...string) {
 	c.t.Helper()
 	c.visit("GET", rogue.Must(c.request("/ask-records").SignedIn(device, g, time.Now())), want...)
 }
 
-// Alice approves on her tablet, and signs in on her phone under that grant. The phone's removal ends only its own session.
+// Alice approves a grant on her tablet, and signs in on her phone with that grant. Removing the phone from her passport ends only
+// the phone's session.
 func TestSessionEndsWithDeviceThatSignedIn(t *testing.T) {
 	for _, next := range []struct{ method, address string }{{"GET", "/"}, {"POST", "/buy"}} {
 		tablet := newCustomer(t)
@@ -142,12 +144,12 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 		t.Error("the home page offers a second way to share")
 	}
 
-	// A grant of records covers the last year.
+	// A grant for records covers only the last year.
 	c.connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
 	c.visit("POST", "/buy")
 	c.visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")
 
-	// A grant of files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
+	// A grant for all files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
 	c.connect("/ask", "€51.00", "4 purchases, including 1 from", "We skipped 1 file ")
 	c.visit("POST", "/buy")
 	c.visit("GET", "/", "€62.00", "4 purchases, including 1 from", "also includes 1 other file.")

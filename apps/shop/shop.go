@@ -23,7 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// What the shop asks for. Its record in the registry needs the accredited use Purpose:Class.
+// The shop's name, and the purpose, data class and shape that it requests. Its record in the registry needs the accredited use
+// Purpose:Class.
 const (
 	Name    = "Corner Shop"
 	Purpose = "ServicePersonalisation"
@@ -48,12 +49,12 @@ type Shop struct {
 	Wallet   string // URL of the wallet to which customers are sent
 	Company  *company.Company
 	Resolver *resolver.Resolver
-	Show     func(http.ResponseWriter, *http.Request, Page) // such as ShowHTML
+	Show     func(http.ResponseWriter, *http.Request, Page) // renders a page; for example ShowHTML
 
-	timeout time.Duration // of one page
+	timeout time.Duration // the time limit for building one page
 
 	mu     sync.Mutex
-	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the signed grant there
+	visits map[string]visit // keyed by cookie; a real shop would store the signed grant in its own sessions
 }
 
 // visit is one browser's session. It holds the shop's request until the customer approves. After that, it holds the
@@ -83,12 +84,13 @@ func (s *Shop) Handler() http.Handler {
 		})
 	}
 
-	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // the button after a failed purchase
+	mux.Handle("GET /buy", http.RedirectHandler("/", http.StatusSeeOther)) // target of the button shown after a failed purchase
 	s.offer(mux)
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows a page's error. It ends the session if the device that began it, or that signed its grant, was removed.
+// fail shows an error page. It also ends the session if the device that signed in, or that signed the grant, was removed from the
+// passport.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -96,14 +98,14 @@ func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	s.Show(w, r, p)
 }
 
-// signOut ends this browser's session. The grant stays: the customer revokes it in the wallet.
+// signOut ends this browser's session. The grant remains valid until the customer revokes it in the wallet.
 func (s *Shop) signOut(w http.ResponseWriter, r *http.Request) error {
 	s.endSession(w, r)
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 	return nil
 }
 
-// endSession deletes a browser's visits, so that a copy of its cookies opens nothing either.
+// endSession deletes a browser's sessions on the server, so that a stolen copy of its cookies stops working too.
 func (s *Shop) endSession(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,14 +125,14 @@ func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// Since returns the first of the twelve months that the shop asks for.
+// FirstRequestedMonth returns the start of the twelve months of purchases that the shop requests, as YYYY-MM.
 func Since(now time.Time) string {
 	year, month, _ := now.UTC().Date()
 	return time.Date(year, month-11, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 }
 
-// askRecords signs the customer in, and asks for the purchases of the last year. The wallet of a returning customer
-// answers with the grant that the shop already has.
+// askRecords signs the customer in, and requests the last year's purchases. For a returning customer, the wallet responds with
+// the shop's existing grant.
 func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	ask := s.purchasesAsk()
 	ask.Shapes = []string{Shape}
@@ -167,7 +169,7 @@ func (s *Shop) ask(w http.ResponseWriter, r *http.Request, ask grant.Ask) error 
 	return nil
 }
 
-// sendToWallet keeps a request in a new session, under the cookie with this name, and sends the browser to the wallet.
+// sendToWallet stores a request in a new session, sets the named session cookie, and redirects the browser to the wallet.
 func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant.Request) {
 	id := rand.Text()
 	link := request.Link(s.Wallet)
@@ -181,7 +183,7 @@ func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant
 	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
 }
 
-// back handles the wallet's response. The session then no longer has the request, so the response works only once.
+// back handles the wallet's response. It removes the request from the session, so the response cannot be replayed.
 func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	if id, v := s.visitOf(r); v.request != nil {
 		access, err := s.verify(r.Context(), v.request, r.URL.Query())
@@ -206,8 +208,8 @@ func (s *Shop) verify(ctx context.Context, request *grant.Request, answer url.Va
 	return signIn.Access, nil
 }
 
-// accessOf returns the access of a browser's session, or nil. It refreshes the cached passport, so that a removed device
-// is signed out on its next page, and not a minute later.
+// accessOf returns the vault access stored in the browser's session, or nil. It refreshes the cached passport, so that a removed
+// device is signed out on its next request instead of up to a minute later.
 func (s *Shop) accessOf(r *http.Request) *company.Access {
 	_, v := s.visitOf(r)
 	if v.access == nil {
@@ -273,7 +275,7 @@ func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
 	return cookie.Value, s.visits[cookie.Value]
 }
 
-// keep stores a visit. At maxVisits, it evicts an arbitrary one.
+// keep stores a session. If there are already maxVisits sessions, it evicts an arbitrary one.
 func (s *Shop) keep(id string, v visit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -286,7 +288,7 @@ func (s *Shop) keep(id string, v visit) {
 	s.visits[id] = v
 }
 
-// vaultOf returns the name of a grant's provider, or else its identifier.
+// vaultOf returns the name of a grant's provider, or its identifier if the lookup fails.
 func (s *Shop) vaultOf(ctx context.Context, g *grant.Grant) string {
 	p := resolver.Party(s.Resolver.Find(ctx, string(g.Aud), resolver.Query{RecordOnly: true}))
 	if p.Record == nil {

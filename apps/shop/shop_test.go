@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// An answer counts only in the browser that has asked, and only with the state of its request.
+// The shop accepts a wallet's response only from the browser that made the request, and only with that request's state parameter.
 func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 	key := testkit.Key()
 	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
@@ -31,7 +31,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
 	}
 
-	// The answer is a denial with Alice's state, so only her cookie gets as far as Denied.
+	// The response is a denial with Alice's state parameter, so only her cookie yields Denied.
 	for cookie, want := range map[string]grant.Reason{
 		"":        company.WrongAnswer,
 		"unknown": company.WrongAnswer,
@@ -50,7 +50,8 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 	}
 }
 
-// A session ends on the server, so that a copy of its cookie opens nothing. Other sessions and other errors end none.
+// Sign-out and device removal delete the session on the server, so that a copied cookie stops working. Other sessions are
+// unaffected, and other errors end no session.
 func TestSessionEnds(t *testing.T) {
 	failWith := func(reason grant.Reason) func(*Shop, http.ResponseWriter, *http.Request) {
 		return func(s *Shop, w http.ResponseWriter, r *http.Request) {
@@ -82,7 +83,7 @@ func TestSessionEnds(t *testing.T) {
 	}
 }
 
-// The sum is 2.50 + 38 + 2. File b counts despite its byte order mark, and file c is reported as unreadable.
+// The sum is 2.50 + 38 + 2. File b is included despite its byte order mark, and file c is reported as unreadable.
 func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{

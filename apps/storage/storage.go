@@ -15,17 +15,19 @@ import (
 )
 
 var (
-	// ErrNotFound says that there is no such row or blob.
+	// ErrNotFound is returned if a row or blob does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrFull says that the store has no space. Nothing was written, and the store works again once there is space.
+	// ErrFull is returned if the store is out of space. Nothing was written, and the store works again once space is freed.
 	ErrFull = errors.New("the store is full")
-	// ErrUnavailable says that the store's server is unreachable or not serving. A retry may succeed.
+	// ErrUnavailable is returned if the store's server is unreachable or not serving. A retry may succeed.
 	ErrUnavailable = errors.New("the store is unavailable")
-	// ErrReadOnly comes with ErrUnavailable if the server answers, but was set to refuse writes. Its operator must act.
+	// ErrReadOnly is wrapped together with ErrUnavailable if the server is reachable, but configured to reject writes. Its
+	// operator must intervene.
 	ErrReadOnly = errors.New("the database is read-only")
 )
 
-// MarkFull wraps a local file's out-of-space error with ErrFull. It also compares the text, since bbolt wraps only some errors.
+// WrapIfDiskFull wraps a local file's out-of-space error with ErrFull, and returns other errors unchanged. It also matches the
+// error text, because bbolt does not always wrap the underlying error.
 func MarkFull(err error) error {
 	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
 		if errors.Is(err, full) || err != nil && strings.HasSuffix(err.Error(), full.Error()) {
@@ -40,14 +42,14 @@ func NewerFormatError(found, known int) error {
 	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
 }
 
-// MaxKey is the size of the longest key, in bytes.
+// MaxKey is the maximum length of a row key, in bytes.
 const MaxKey = 2048
 
 // Rows is an ordered, transactional key-value store for small values. A function that is passed to one of its methods must
 // not call the store's methods itself.
 type Rows interface {
-	// View runs fn read-only. It sees every Update that returned before it was called, at any gate, and nothing that is not
-	// durable. The reads of one View need not come from one snapshot.
+	// View runs fn with read-only access. fn sees every Update that returned before View was called, on any gate, and sees only
+	// durable writes. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
 	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is written and fn's
 	// error is returned unchanged. Other Updates may have to wait for fn, so keep it short.
@@ -59,24 +61,25 @@ type Rows interface {
 	Close() error
 }
 
-// Reconnector is a Rows on a database server. After a failover or a restore, that server may lack committed writes.
+// Reconnector is implemented by a Rows that uses a database server. After a failover or a restore, that server may lack committed
+// writes.
 type Reconnector interface {
-	// Epoch returns a number that rises whenever the server may have changed, which tells the gate to check for lost writes.
-	// It rises with each new connection, and when a different server answers behind a connection pooler. It rises before a
-	// read from that server returns, and before an Update or Snapshot on it calls its function. A call costs one atomic
-	// load.
+	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
+	// lost writes. It increases with each new connection, and when a different server responds behind a connection pooler. It
+	// increases before a read from the new server returns, and before an Update or Snapshot on that server calls its function. A
+	// call costs one atomic load.
 	Epoch() uint64
 }
 
-// Exclusive is a Rows that only one process can have open, so no other gate shares it.
+// Exclusive is implemented by a Rows that only one process can open at a time, so no other gate can share it.
 type Exclusive interface{ Exclusive() }
 
-// Wiper is a Rows whose file keeps old values until Wipe overwrites them.
+// Wiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
 type Wiper interface {
 	Wipe(ctx context.Context) error
 }
 
-// Checker is a Rows or Blobs that can check the health of its server.
+// Checker is implemented by a Rows or Blobs that can check the health of its server.
 type Checker interface {
 	// Check returns an error if the server is not serving, and a warning for each server setting that endangers data.
 	Check(ctx context.Context) (warnings []string, _ error)
@@ -87,8 +90,8 @@ type Checker interface {
 type Reader interface {
 	// Get returns ErrNotFound if the row is absent.
 	Get(key string) ([]byte, error)
-	// Scan calls fn in ascending byte order for the keys with the prefix that are greater than after ("" for
-	// all), until fn returns false. fn may call Get, and must not write.
+	// Scan calls fn for each key that has the prefix and is greater than after, in ascending byte order, until fn returns false.
+	// An empty after starts at the first key. fn may call Get, but must not write.
 	Scan(prefix, after string, fn func(key string, value []byte) bool) error
 }
 
@@ -99,44 +102,44 @@ type Tx interface {
 	// see everything that the lock's earlier owners wrote. Updates that take several locks must all take them in the same
 	// order.
 	Lock(name string) error
-	// Put copies value, which may be empty. The key must pass CheckKey.
+	// Put stores a copy of value, which may be empty. The key must pass CheckKey.
 	Put(key string, value []byte) error
-	// Delete removes a row. An absent row is no error.
+	// Delete removes a row. Deleting a missing row is not an error.
 	Delete(key string) error
 }
 
 // Blobs stores immutable contents under random names that the gate chooses. A name must pass CheckName.
 type Blobs interface {
-	// Put streams r, whose size is unknown. On return the blob is either complete and durable, or absent. An error from r is
-	// returned wrapped.
+	// Put stores the content of r, whose size need not be known. On return the blob is either complete and durable, or absent. An
+	// error from r is returned wrapped.
 	Put(ctx context.Context, name string, r io.Reader) error
 	// Open returns ErrNotFound if the blob is absent. Reading may fail once ctx has ended.
 	Open(ctx context.Context, name string) (io.ReadSeekCloser, error)
-	// Delete removes a blob. An absent blob is no error.
+	// Delete removes a blob. Deleting a missing blob is not an error.
 	Delete(ctx context.Context, name string) error
-	// ListFrom calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is put or
+	// ListFrom calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is added or
 	// deleted meanwhile. It skips anything that is not a blob.
 	//
-	// fn gets a position with each name. A listing from that position, or from a prefix of it, has at least all names that
-	// would have followed. The empty position is the beginning.
+	// With each name, fn receives a position from which the listing can be resumed. Resuming from that position, or from a prefix
+	// of it, yields at least all the names that would have followed. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 
-// Marker is a Blobs on a server, which a restored copy of a gate can reach too. Running gates keep renewing a mark there: a
-// short text that is not a blob. owner has only letters and digits.
+// HeartbeatStore is implemented by a Blobs on a remote server, which a restored copy of a gate can reach too. Running gates keep
+// rewriting a heartbeat there: a short text that is not listed as a blob. owner must consist of letters and digits.
 type Marker interface {
-	// ReadMark returns the text last written, or ErrNotFound.
+	// ReadHeartbeat returns the text last written, or ErrNotFound.
 	ReadMark(ctx context.Context, owner string) (string, error)
 	WriteMark(ctx context.Context, owner, text string) error
 }
 
-// Local is a Blobs that gates on other machines may not reach.
+// LocalBlobs is implemented by a Blobs on a local disk, which gates on other machines may be unable to reach.
 type Local interface {
-	// ID returns a random name that is stored with the blobs. The first call creates it.
+	// ID returns a random identifier that is stored with the blobs. The first call creates it.
 	ID(ctx context.Context) (string, error)
 }
 
-// CheckKey accepts any 1 to MaxKey bytes.
+// CheckKey returns an error unless key is 1 to MaxKey bytes long.
 func CheckKey(key string) error {
 	if len(key) == 0 || len(key) > MaxKey {
 		return fmt.Errorf("the key of a row has %d bytes: it must have 1 to %d", len(key), MaxKey)
@@ -144,7 +147,7 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// CheckName accepts 26 characters of a-z and 2-7, which is 130 bits in base32.
+// CheckName returns an error unless name is a valid blob name: 26 characters from a-z and 2-7, which is 130 bits in base32.
 func CheckName(name string) error {
 	if len(name) != 26 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz234567") != "" {
 		return fmt.Errorf("%.40q is not the name of a blob: a name has 26 characters of a-z and 2-7", name)
@@ -152,12 +155,12 @@ func CheckName(name string) error {
 	return nil
 }
 
-// SettingError says that the address of a store is malformed or wrong, so a retry cannot help.
+// SettingError is returned if a store's address is malformed or wrong, so retrying cannot help.
 type SettingError string
 
 func (e SettingError) Error() string { return string(e) }
 
-// Discard is a Rows, and its Tx, that stays empty.
+// Discard is a no-op Rows and Tx. It discards all writes, and is always empty.
 type Discard struct{}
 
 func (d Discard) View(_ context.Context, fn func(Reader) error) error     { return fn(d) }

@@ -8,26 +8,26 @@ type Codec interface {
 	Decode(key string, value []byte, v any) error
 }
 
-// Txn reads and writes typed rows within one View or Update. Its first error is sticky: its methods then do nothing, and the
-// caller must end the transaction with Err.
+// Txn reads and writes typed rows within one View or Update. Its first error is sticky: after it, all methods do nothing. The
+// caller must return Err from the transaction's function.
 type Txn struct {
 	Reader Reader
-	Tx     Tx // nil in a view
+	Tx     Tx // nil in a View
 	Codec  Codec
 	err    error
 }
 
-// Err returns the error that has ended the transaction, or nil.
+// Err returns the transaction's first error, or nil.
 func (t *Txn) Err() error { return t.err }
 
-// Fail ends the transaction with err, unless err is nil or the transaction has failed already.
+// Fail records err as the transaction's error, unless err is nil or the transaction has already failed.
 func (t *Txn) Fail(err error) {
 	if t.err == nil {
 		t.err = err
 	}
 }
 
-// Lock is Tx.Lock.
+// Lock takes the named lock until the transaction ends: see Tx.Lock.
 func (t *Txn) Lock(name string) {
 	if t.err == nil {
 		t.err = t.Tx.Lock(name)
@@ -52,7 +52,7 @@ func (t *Txn) Bytes(key string) ([]byte, bool) {
 	return value, err == nil
 }
 
-// Decode decodes a row into v, and reports whether the transaction can go on.
+// Decode decodes a row's value into v, and reports whether the transaction is still free of errors.
 func (t *Txn) Decode(key string, value []byte, v any) bool {
 	t.Fail(t.Codec.Decode(key, value, v))
 	return t.err == nil

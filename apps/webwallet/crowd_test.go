@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// slowBrowser reads nothing before resume is closed. As in net/http, only a write beyond the buffer of 4 KiB waits for that.
+// slowBrowser is a ResponseWriter for a client that reads nothing until resume is closed. As in net/http, only a write larger
+// than the 4 KiB buffer blocks.
 type slowBrowser struct {
 	httptest.ResponseRecorder
-	settled func() // the answer is written, or waits
+	settled func() // called once the response is complete or blocked
 	resume  <-chan struct{}
 }
 
@@ -23,7 +24,8 @@ func (b *slowBrowser) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// checkCrowd lets 200 browsers behind one address open a company's request together, on a slow line.
+// checkCrowd checks that the host serves 200 browsers that share one IP address, and load a company's request concurrently over a
+// slow link.
 func checkCrowd(t *testing.T, h *Host) {
 	paths := []string{"/", pathFacts, pathVocabulary}
 	for _, match := range regexp.MustCompile(`href="(/[^"]+)"`).FindAllSubmatch(h.files["/"].text, -1) {

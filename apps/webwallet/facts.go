@@ -21,7 +21,7 @@ const (
 	pathAttestors  = "/attestors.json"
 	pathWords      = "/words.json"
 	pathVocabulary = "/vocabulary.json"
-	pathKeyrings   = "/keyrings/" // + DID
+	pathKeyrings   = "/keyrings/" // followed by a DID
 )
 
 type term struct {
@@ -58,7 +58,7 @@ type country struct {
 // facts serves the list of countries, and the current time, which lets the page detect a wrong clock.
 func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 	all := h.resolver.Countries(r.Context())
-	h.attestors.prefetch(all) // every visit starts here, so a slow scan gets a head start before attestors are shown
+	h.attestors.prefetch(all) // every visit starts here, so begin the slow attestor scan early
 
 	var countries []country
 	for _, c := range all {
@@ -92,6 +92,6 @@ func writeJSON(w http.ResponseWriter, v any) error {
 	}
 	w.Header().Set("Content-Type", mediaTypes[".json"])
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = w.Write(body) // an error means that the browser has gone
+	_, _ = w.Write(body) // an error means that the client has disconnected
 	return nil
 }

@@ -21,7 +21,7 @@ import (
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
-// newHost returns a host that trusts these countries. No test here makes it ask them.
+// newHost returns a host that trusts these countries. Their registries do not exist, because no test queries them.
 func newHost(t *testing.T, name string, countries ...string) *Host {
 	t.Helper()
 	var text []byte
@@ -57,7 +57,7 @@ func newHost(t *testing.T, name string, countries ...string) *Host {
 	return h
 }
 
-// get asks the host. header has names and values in turn.
+// get sends a GET request to the host. header alternates between header names and values.
 func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(http.MethodGet, "http://"+url, nil)
 	answer := httptest.NewRecorder()
@@ -68,8 +68,8 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 	return answer
 }
 
-// A host answers 421 (Misdirected Request) under any name but its own, except for health and metrics. Plain localhost works
-// only if all its countries are test countries, as xz is and fr is not.
+// A host responds with 421 (Misdirected Request) to any host name but its own, except on the health and metrics paths. Plain
+// localhost works only if all its countries are test countries. xz is a test country, and fr is not.
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	testOnly := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
@@ -120,7 +120,7 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	}
 }
 
-// The subtests share a host, since it compresses all files at its start.
+// The subtests share one host, because New compresses all files, which is slow.
 func TestStaticFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	t.Run("are served as listed", func(t *testing.T) { checkDigestsAndCompression(t, h) })
@@ -193,7 +193,8 @@ func checkCaching(t *testing.T, h *Host) {
 	}
 }
 
-// checkFirstLoad checks the first load: the page, and all files that it links outside its template.
+// checkFirstLoad checks that the first screens' modules are preloaded. It also limits the size of the initial download: the page,
+// and all files that it links outside its <template> element.
 func checkFirstLoad(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {

@@ -14,18 +14,17 @@ import (
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
-// To list its vaults, a registry must examine all its organisations, which can take minutes. Browsers therefore share
-// one scan per country. The scan continues after their requests have ended. Until it finishes, browsers get the
-// previous list.
+// To list its vaults, a registry must examine all its organisations, which can take minutes. All browsers therefore share one
+// scan per country, which continues after their requests have ended. Until it finishes, browsers get the previous list.
 const (
-	listKept     = 5 * time.Second  // the minimum cache time, however many browsers ask
+	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
 	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
-	listWait     = 4 * time.Second  // how long browsers wait for a scan, counted from the first one that asks
-	scanTimeout  = 10 * time.Minute // enough for millions of organisations at a node's default rate limit
-	listOutdated = 2 * time.Hour    // an older list is not shown
+	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
+	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
+	listOutdated = 2 * time.Hour    // a list older than this is not served
 
-	// Without visitors, a list is rescanned after idleKept, well before it is outdated. A scan that fails and finds nothing,
-	// as when the registry is down, is retried after idleRetry. The backoff then doubles up to idleKept.
+	// Without visitors, a country is rescanned every idleKept, well before listOutdated. If a scan fails and finds nothing, for
+	// example because the registry is down, it is retried after idleRetry, with exponential backoff up to idleKept.
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
@@ -37,7 +36,8 @@ const (
 type providerLists struct {
 	// list returns a country's list. On error, it may also return a partial list.
 	list func(context.Context, resolverserver.Country) ([]provider, error)
-	// prove returns an organisation's current entry, if its verified record qualifies it for the list.
+	// prove looks up one organisation, and returns its current list entry. It returns false if the verified record does not
+	// qualify for the list.
 	prove func(context.Context, resolverserver.Country, registry.ID) (provider, bool)
 	scans sync.WaitGroup
 
@@ -48,21 +48,21 @@ type providerLists struct {
 
 // countryList is the state for one country. providerLists.mu guards it, and its slices are never modified.
 type countryList struct {
-	// Of the last finished scan.
+	// The result of the last finished scan.
 	providers []provider
 	ok        bool
 	began     time.Time
 	took      time.Duration
 
 	complete []provider    // the list from the last successful scan
-	kept     time.Duration // from began until a browser's request starts the next scan
-	keptIdle time.Duration // from began until a prefetch starts the next scan
-	backoff  time.Duration // keptIdle, if the last scan has failed and found nothing
+	kept     time.Duration // the list's age at which a browser's request triggers a new scan
+	keptIdle time.Duration // the list's age at which prefetch triggers a new scan
+	backoff  time.Duration // the current retry delay; zero unless the last scan failed and found nothing
 
-	// Of the running scan.
-	done   chan struct{} // nil if there is none
+	// The state of the running scan.
+	done   chan struct{} // nil if no scan is running
 	cancel context.CancelFunc
-	asked  time.Time // when the first browser requested its result, or zero
+	asked  time.Time // when a browser first waited for this scan, or zero
 }
 
 func (l *countryList) age() time.Duration { return timeutil.Since(l.began) }
@@ -80,7 +80,7 @@ func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete boo
 	if done := l.done; done != nil {
 		l.asked = cmp.Or(l.asked, time.Now())
 		wait := listWait - time.Since(l.asked)
-		if l.took >= listWait && l.age() <= listOutdated { // waiting would only delay the other countries' lists
+		if l.took >= listWait && l.age() <= listOutdated { // the scan is slow: serve the cached list, and do not delay the other countries
 			wait = 0
 		}
 
@@ -98,7 +98,7 @@ func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete boo
 	return l.providers, l.ok
 }
 
-// prefetch starts the scans that are due even without a browser's request. It does not wait for them.
+// prefetch starts a background scan for each country whose list is older than its keptIdle. It does not wait for the scans.
 func (p *providerLists) prefetch(countries []resolverserver.Country) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,7 +109,7 @@ func (p *providerLists) prefetch(countries []resolverserver.Country) {
 	}
 }
 
-// keepFresh prefetches the lists at once, and again before they are outdated, until ctx ends.
+// keepFresh prefetches the lists immediately, and refreshes them before they become outdated, until ctx ends.
 func (p *providerLists) keepFresh(ctx context.Context, countries func(context.Context) []resolverserver.Country) {
 	for {
 		all := countries(ctx)
@@ -212,7 +212,7 @@ func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, 
 	return slices.Concat(found, proved)
 }
 
-// close ends the scans, and waits for them.
+// close cancels the running scans, and waits for them to return.
 func (p *providerLists) close() {
 	p.mu.Lock()
 	p.closed = true

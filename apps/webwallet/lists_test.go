@@ -64,7 +64,7 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		expect("during the next scan", 3, true, 0)
 		endScan(errors.New("the node has gone"), provider{ID: "b"}, provider{ID: "c"})
-		expect("after a failure", 3, false, 0) // only a fills a gap
+		expect("after a failure", 3, false, 0) // b and c from the scan, plus a from the previous list
 
 		time.Sleep(time.Minute)
 		expect("during the retry", 3, false, 0)
@@ -76,7 +76,7 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 	})
 }
 
-// timedScans is a country whose scans each take the same time, and find one provider unless the registry is down.
+// timedScans simulates a country whose scans take a fixed time. Each scan finds one provider, or fails if the registry is down.
 type timedScans struct {
 	providerLists
 	count atomic.Int32
@@ -155,7 +155,7 @@ func TestIdleHostBacksOffToHourlyScansWhileTheyFail(t *testing.T) {
 	})
 }
 
-// In a small country, a visitor gets the list of a scan that has just ended, whatever the host has scanned in advance.
+// If scans are fast, the first visitor triggers a fresh scan, whether the earlier prefetch succeeded or failed.
 func TestScanInAdvanceDoesNotReplaceVisitorsScan(t *testing.T) {
 	for name, down := range map[string]bool{"succeeded": false, "failed": true} {
 		t.Run(name, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// CollectOffers keeps the list at offers.Path up to date, until ctx is done. Call it once; until then, the list is
-// empty. The guarded transport is used for requests to companies' domains: see package fetch.
+// CollectOffers keeps the list at offers.Path up to date, until ctx is done. It must be called only once, and the list is empty
+// before that. guarded is the SSRF-guarded transport for requests to companies' domains: see package fetch.
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
@@ -26,7 +26,8 @@ func (h *Host) publishOffers(list offers.List) {
 	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
 }
 
-// listOffers serves the same list to every visitor. It rejects a query string, so that no client starts sending one.
+// listOffers serves the same list to every visitor. It rejects query strings, so that clients never come to send search terms to
+// the host.
 func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
 		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
@@ -39,7 +40,7 @@ func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 type patientWriter struct{ http.ResponseWriter }
 
 func (w patientWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // a test recorder supports no deadlines
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // fails only for test recorders
 	return w.ResponseWriter.Write(p)
 }
 

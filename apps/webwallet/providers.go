@@ -13,7 +13,7 @@ import (
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
-// provider is an entry of the list of providers, or of attestors.
+// provider is an entry in the list of providers or attestors.
 type provider struct {
 	ID       registry.ID      `json:"id"`
 	Name     string           `json:"name"`
@@ -21,7 +21,7 @@ type provider struct {
 	Domain   string           `json:"domain,omitzero"`
 	Endpoint string           `json:"endpoint,omitzero"`
 
-	Suggested bool `json:"suggested,omitzero"` // set by Host.SuggestedVault
+	Suggested bool `json:"suggested,omitzero"` // true for Host.SuggestedVault
 }
 
 // providerOf returns the fields of a verified record that the page needs.
@@ -34,7 +34,7 @@ func providerOf(c resolverserver.Country, r *resolver.Result) provider {
 	return entry
 }
 
-// listsOf returns the cache of the active organisations with this role.
+// listsOf returns a new cache for the lists of active organisations with this role.
 func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 	return &providerLists{
 		list: func(ctx context.Context, c resolverserver.Country) (all []provider, _ error) {
@@ -62,8 +62,8 @@ func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "attestors", h.attestors, "")
 }
 
-// listAll serves the lists of all countries as one JSON field, whose name is given by member. The field "unreachable"
-// has the countries whose lists are incomplete.
+// listAll serves the merged lists of all countries, in the JSON member whose name is member. The member "unreachable" names the
+// countries whose lists are incomplete.
 func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([][]provider, len(countries))

@@ -1,7 +1,8 @@
-// Command dcann is the whole of DCANN in one binary: a registry node, a person's wallet, the tools of
-// organisations and operators, and a demonstration of them all.
+// Command dcann is all of DCANN in one binary: a registry node, a holder's wallet, the tools for organisations and operators, and
+// a demo.
 //
-// internal/root lists the commands, which are in internal/commands and internal/apps. What they share is in internal/cli.
+// internal/root assembles the commands, which are implemented in internal/commands and internal/apps. Their shared code is in
+// internal/cli.
 package main
 
 import "github.com/dcann/dcann/cmd/dcann/internal/root"

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Lack describes something that is in an older copy but missing from a new one. The zero value means that nothing is
+// Difference describes something that is in an older copy but missing from a newer one. The zero value means that nothing is
 // missing.
 type Lack struct {
 	What string
 	Lost bool // there is evidence of data loss; if false, the holder may have deleted it without a trace
 }
 
-// worse returns other if only other is a loss, or if l is zero. Otherwise it returns l.
+// worse returns the more serious of two differences, preferring l in a tie. Data loss is the most serious.
 func (l Lack) worse(other Lack) Lack {
 	if other.Lost && !l.Lost {
 		return other
@@ -21,9 +21,9 @@ func (l Lack) worse(other Lack) Lack {
 	return cmp.Or(l, other)
 }
 
-// Lacks compares a new copy with an older one (FORMAT.md, "The holder's copy"). deleted reports whether the holder is known to have
-// deleted or overwritten a file of the older copy. A missing strand always counts as a loss, since the
-// holder may have removed it because its vault is gone.
+// MissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). deleted
+// reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand always counts as
+// a loss, since the holder may have removed it because its vault is gone.
 func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
@@ -57,12 +57,12 @@ func (s *Strand) filesByName() map[string]File {
 func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
 	files := s.filesByName()
 	missing := setOf(s.Missing)
-	samePlace := s.samePlace(old) // timestamps from different vault folders are not comparable
+	sameFolder := s.samePlace(old) // timestamps from different vault folders are not comparable
 
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
 		now, present := files[was.Name]
-		sameHistory := present && samePlace && !s.Lossy
+		sameHistory := present && sameFolder && !s.Lossy
 		switch {
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
@@ -70,7 +70,7 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 		case sameHistory && now.succeeds(was), deleted(old, was):
 		case !present:
 			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
-		case samePlace && compareAge(now, was) < 0:
+		case sameFolder && compareAge(now, was) < 0:
 			return Lack{"a newer version of " + name, true}
 		default:
 			lack = lack.worse(Lack{What: "another version of " + name})
@@ -79,8 +79,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 	return lack
 }
 
-// succeeds reports whether the gate stored f after the version was. It ignores an upstream server's timestamps, because
-// a restore resets them.
+// succeeds reports whether the gate stored f later than was, another version of the same file. It ignores an upstream server's
+// timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)
@@ -103,7 +103,7 @@ func compareAge(a, b File) int {
 	return a.Stored.Compare(b.Stored)
 }
 
-// Lacks is like Index.Lacks, but also compares the receipts.
+// MissingFrom is like Index.MissingFrom, but also compares the receipts.
 func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
 	if lack := r.Index.Lacks(&older.Index, deleted); lack != (Lack{}) {
 		return lack
@@ -124,7 +124,7 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
-			return false // Lacks would accept a later version
+			return false // MissingFrom would accept a later version of the file
 		}
 	}
 	return r.Lacks(other, func(*Strand, File) bool { return false }) == Lack{} && r.verify(ctx) == nil

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Two copies have different versions of one file. The newer copy lacks nothing only if data from the gate shows that its
-// version succeeds the other. The modification time proves nothing, because clients set it.
+// Two copies hold different versions of one file. The newer copy is considered complete only if the gate's timestamp or revision
+// shows that its version is the later one. The modification time proves nothing, because clients set it.
 func TestLacksTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 	monday := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	tuesday := monday.AddDate(0, 0, 1)

@@ -54,7 +54,6 @@ func writeCopy(t *testing.T) string {
 	return path
 }
 
-// entry is one file of a zip archive.
 type entry struct {
 	zip.FileHeader
 	content string
@@ -62,7 +61,6 @@ type entry struct {
 
 func plain(name, content string) entry { return entry{zip.FileHeader{Name: name}, content} }
 
-// unpack returns the entries of a zip archive.
 func unpack(path string) (all []entry) {
 	archive := must(zip.OpenReader(path))
 	defer archive.Close()
@@ -229,7 +227,7 @@ func TestOpenReadsLegacyArchiveWithoutIndex(t *testing.T) {
 // differ only in case or Unicode form, or if one is a file and the other a folder.
 func TestEntriesAreSafeToUnzip(t *testing.T) {
 	names := entryNames{}
-	// The order matters: a name that collides with an earlier one goes to another folder.
+	// The order matters: a name that collides with an earlier name is moved to a numbered folder, such as s~2.
 	for _, c := range []struct{ file, want string }{
 		{"a:b?.txt", "s/a_b_.txt"},
 		{"a_b*.txt", "s~2/a_b_.txt"},

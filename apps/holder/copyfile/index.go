@@ -31,7 +31,7 @@ type Index struct {
 type Strand struct {
 	registry.Strand
 	Files      []File   `json:"files"`
-	Missing    []string `json:"missing,omitempty"`   // the listed files that could not be read
+	Missing    []string `json:"missing,omitempty"`   // names of files that the vault lists, but that could not be read
 	Incomplete string   `json:"incomplete,omitzero"` // why Files and Missing may not list every file
 
 	// Lossy means that the vault has reported data loss, so a missing file was not necessarily deleted by the holder.
@@ -52,7 +52,7 @@ type File struct {
 	Revision vault.Revision `json:"revision,omitzero"` // set if the gate stores the file on an upstream server
 }
 
-// Grant is a grant with its receipts, as signed texts.
+// Grant is a grant with its receipts, all as signed JWTs.
 type Grant struct {
 	V        int      `json:"v"`
 	Grant    string   `json:"grant"`

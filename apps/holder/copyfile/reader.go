@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Flags of an entry (PKWARE's APPNOTE.TXT, 4.4.4).
+// General-purpose bit flags of a ZIP entry (PKWARE's APPNOTE.TXT, 4.4.4).
 const (
 	flagEncrypted = 1
 	flagUTF8      = 1 << 11
@@ -68,7 +68,6 @@ func Open(path string) (*Reader, error) {
 	return r, nil
 }
 
-// Close closes the file.
 func (r *Reader) Close() error { return r.file.Close() }
 
 func (r *Reader) open() error {
@@ -77,7 +76,7 @@ func (r *Reader) open() error {
 		return err
 	}
 	archive, err := zip.NewReader(r.file, info.Size())
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // list reports an insecure path with the entry's name
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // r.list checks the paths itself, and names the offending entry
 		return fmt.Errorf("the file is not a ZIP file, or is cut short or damaged (%v)", err)
 	}
 	if err := r.list(archive.File, uint64(info.Size())); err != nil {
@@ -91,7 +90,7 @@ func (r *Reader) open() error {
 		return r.inferIndex(archive.File)
 	}
 
-	// The holder's files may include an unpacked copy. Its index is nested below the real index's root, so choose the
+	// The holder's own files may include an unpacked earlier copy, with a second index in a subfolder. The real index has the
 	// shortest path.
 	top := slices.MinFunc(indexes, func(a, b string) int { return len(a) - len(b) })
 	r.root = strings.TrimSuffix(top, indexEntry)
@@ -138,8 +137,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 	return nil
 }
 
-// readJSON decodes an entry into the value into. v must point to that value's version field. Package zip never reads
-// more than the entry's declared size.
+// readJSON decodes the named entry, and stores the result in into. v must point to the version field of into. Checking the
+// declared size against limit is enough, because package zip never reads more.
 func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {

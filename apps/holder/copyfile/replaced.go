@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// Replaced returns the files of an older copy that r lacks. It returns nil if r lacks anything else too, or if an
-// affected strand has moved or reports data loss. Ordinary edits and deletions on an upstream server cause such
+// ReplacedFiles returns the files of an older copy that r lacks, grouped by strand. It returns nil if r lacks anything else too,
+// or if an affected strand has moved or reports data loss. Ordinary edits and deletions on an upstream server cause such
 // differences, and saving only these files avoids keeping a full copy each time.
 func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
 	rest := r.Lacks(older, func(old *Strand, f File) bool {

@@ -28,7 +28,7 @@ const inMemory = 1 << 20
 
 // Writer writes a copy to a temporary file, which Commit renames. It is not safe for concurrent use.
 type Writer struct {
-	Index // the caller adds the strands
+	Index // the caller appends to Index.Strands
 
 	file  *outfile.Draft
 	dir   string
@@ -46,7 +46,7 @@ func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err e
 		return nil, err
 	}
 	w.zip = zip.NewWriter(w.file)
-	fast, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
+	fast, _ := flate.NewWriter(nil, flate.BestSpeed) // fails only for an invalid level
 	w.zip.RegisterCompressor(zip.Deflate, func(to io.Writer) (io.WriteCloser, error) {
 		fast.Reset(to)
 		return fast, nil
@@ -105,7 +105,6 @@ func (w *Writer) addJSON(name string, v any) error {
 	return json.MarshalWrite(entry, v)
 }
 
-// AddGrant adds a grant and its receipts to the copy.
 func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	g.V = version
 	w.Grants = append(w.Grants, name)
@@ -129,7 +128,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdi
 			return outfile.Verdict{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
 		}
 
-		r.Index = w.Index // includes the fields that are not stored
+		r.Index = w.Index // restores the fields that are not written to the file, such as Lossy
 		return decide(r)
 	})
 }

@@ -21,7 +21,7 @@ type Statement struct {
 	Totals []Total `json:"totals"`
 }
 
-// Line is what one grant has earned so far.
+// Line is one row of a Statement: the amount that one grant has earned so far.
 type Line struct {
 	Company   string               `json:"company"`
 	CompanyID registry.ID          `json:"companyId"`
@@ -37,7 +37,7 @@ type Line struct {
 
 	issued   int64
 	replaces grant.Name
-	owed     *big.Int // in ten-thousandths
+	owed     *big.Int // in ten-thousandths of the currency unit
 }
 
 // Total is the money that one company owes in one currency.

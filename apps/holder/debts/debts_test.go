@@ -23,7 +23,7 @@ func TestStatementVectors(t *testing.T) {
 				Name, Replaces grant.Name
 				Company, Nonce string
 				ID             registry.ID
-				Days           [2]int64 // of issue and of expiry
+				Days           [2]int64 // the day of issue and the day of expiry
 				Gives          *grant.Consideration
 				End            int64 // the day of the revocation, or 0
 				Accesses       int64
@@ -40,7 +40,6 @@ func TestStatementVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Make one line of the statement for each grant.
 	want := vectors.Statement
 	var lines []Line
 	for _, v := range want.Grants {

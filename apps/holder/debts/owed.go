@@ -19,7 +19,7 @@ func Owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	return earned(g, end, accesses).FloatString(max(2, digits))
 }
 
-// used returns the end of the grant's active period so far, and its number of accesses.
+// used returns the Unix time until which the grant has been active so far, and the number of reads and appends.
 func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, accesses int64) {
 	end = min(now.Unix(), g.Exp)
 	for _, r := range receipts {

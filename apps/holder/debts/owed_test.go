@@ -27,7 +27,7 @@ func TestOwedAmountFollowsPaymentTerms(t *testing.T) {
 		// A grant that replaces another does not earn the one-time payment again.
 		{amount: "2.5", per: "once", replaces: "an earlier grant", receipts: used, today: 10, want: "0.00"},
 		{amount: "0.0011", per: "access", replaces: "", receipts: used, today: 10, want: "0.0033"},
-		// The paid time ends today (45 days), at the expiry (90 days), or at the revocation (10 days).
+		// Payment accrues until today (45 days), until the expiry (90 days), or until the revocation (10 days).
 		{amount: "3", per: "P30D", replaces: "", receipts: used, today: 45, want: "4.50"},
 		{amount: "3", per: "P30D", replaces: "", receipts: used, today: 500, want: "9.00"},
 		{amount: "3", per: "P30D", replaces: "", receipts: append(used, on(10, grant.EventRevoked)), today: 45, want: "1.00"},

@@ -17,10 +17,10 @@ import (
 // object is a JSON object whose members are not decoded yet.
 type object map[string]jsontext.Value
 
-// vectors is testdata/vectors.json, which apps/webwallet/test/lifecycle.mjs runs too.
+// vectors is the content of testdata/vectors.json. apps/webwallet/test/lifecycle.mjs runs the same cases.
 type vectors struct {
 	About                   string
-	Grant, Facts, Successor object // defaults, of which each case overrides some members
+	Grant, Facts, Successor object // default values; each case overrides some JSON members
 	Standings               []struct {
 		Name         string
 		Grant, Facts object
@@ -63,7 +63,7 @@ func readVectors(t *testing.T) *vectors {
 	return decode[vectors](t, text, err)
 }
 
-// decodePatched decodes base, with the members of changes in place of its own.
+// decodePatched decodes base, after overriding its members with those in changes.
 func decodePatched[T any](t *testing.T, base, changes object) *T {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)
@@ -71,7 +71,7 @@ func decodePatched[T any](t *testing.T, base, changes object) *T {
 	return decode[T](t, text, err)
 }
 
-// organisation is the vectors' short form of a grant.Party.
+// organisation is an abbreviated grant.Party, as written in the test vectors.
 type organisation struct {
 	Status registry.OrgStatus
 	Epoch  uint64
@@ -85,7 +85,7 @@ func (o *organisation) party(role registry.Role) *grant.Party {
 	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, OrgStatus: o.Status, Epoch: o.Epoch, Uses: o.Uses}
 }
 
-// facts is the vectors' short form of Facts.
+// facts is an abbreviated Facts, as written in the test vectors.
 type facts struct {
 	Now               int64
 	Held              string
@@ -97,7 +97,7 @@ type facts struct {
 	Provider, Company *organisation
 }
 
-// Judge derives a grant's status from the facts about its vault, the passport, the provider and the company.
+// Evaluate derives a grant's status from the facts about its vault, the passport, the provider and the company.
 func TestJudge(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
@@ -126,7 +126,8 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// A successor lasts Life seconds. With a Life of 0 it ends with the old grant, and OK is false if that has expired.
+// A successor grant lasts Life seconds. If Life is 0, it expires with the old grant, and OK is false if the old grant has already
+// expired.
 func TestExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
@@ -136,7 +137,8 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// When a grant is being replaced, Next picks the next step from the receipt that ended it, if any, and from its successors.
+// While a grant is being replaced, NextStep chooses the next action from the grant's ending receipt, if any, and its existing
+// successors.
 func TestSuccession(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {

@@ -15,34 +15,34 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The statuses of a grant, in addition to vault.Live and the reasons in package grant.
+// Grant statuses. A status can also be vault.Live, or one of the Reason values in package grant.
 const (
-	Unknown     = "unknown"     // its vault was not reached
-	Missing     = "missing"     // its vault has lost it
-	Dropped     = "dropped"     // the holder has revoked it, but its vault had lost it and did not accept it again
-	Unconfirmed = "unconfirmed" // its vault lists it as ended, but provides no receipt
+	Unknown     = "unknown"     // the grant's vault could not be reached
+	Missing     = "missing"     // the vault has lost the grant
+	Dropped     = "dropped"     // the holder revoked the grant, but the vault had lost it and did not accept it again
+	Unconfirmed = "unconfirmed" // the vault lists the grant as ended, but provides no receipt
 )
 
-// Facts are the inputs of Judge, other than the grant.
+// Facts holds the inputs of Evaluate, other than the grant itself.
 type Facts struct {
 	Now     time.Time
-	Held    string      // the unsigned status that its vault reports, or Unknown or Missing
-	End     grant.Event // the event of its verified ending receipt; empty if there is none
+	Held    string      // the unsigned status that the grant's vault reports, or Unknown or Missing
+	End     grant.Event // the event in the verified receipt that ended the grant; empty if there is none
 	Dropped bool
 	Key     jws.Multikey // the key that signed the grant
 
-	Passport *registry.Record      // the current record
-	Strands  []registry.Disclosure // the strands of that record
+	Passport *registry.Record      // the passport's current record
+	Strands  []registry.Disclosure // the strands in Passport
 	Offline  bool                  // no registry was reached, so Strands may be out of date
 
-	Provider, Company *grant.Party // nil if not proved; the checks of that party are then skipped
+	Provider, Company *grant.Party // nil if the party's record has no proof; its checks are then skipped
 }
 
-// GrantStatus is what a holder is shown of a grant's state.
+// GrantStatus is a grant's state as it is shown to the holder.
 type GrantStatus struct {
-	Status   string // vault.Live, or why the grant allows nothing
+	Status   string // vault.Live, or the reason why the grant allows no access
 	Disputed bool   // a receipt has ended the grant, and its vault still lists it as live or paused
-	Movable  bool   // another vault would accept a successor
+	Movable  bool   // another vault would accept a grant that replaces this one
 }
 
 // Final reports whether a grant with this status has ended permanently.
@@ -50,8 +50,7 @@ func Final(status string) bool {
 	return slices.Contains([]string{string(grant.Revoked), string(grant.Replaced), string(grant.Expired), Dropped}, status)
 }
 
-// Judge returns a grant's status. Before its expiry, a grant counts as ended at its vault only if there is a signed
-// receipt.
+// Evaluate returns a grant's status. It reports an unexpired grant as ended by its vault only if there is a signed receipt.
 func Judge(g *grant.Content, f Facts) GrantStatus {
 	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
@@ -71,7 +70,7 @@ func status(g *grant.Content, f Facts) string {
 	switch {
 	case f.End != "": // a receipt is proof, and takes precedence over a later expiry
 		return string(f.End)
-	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // if the vault has it again, it must be revoked again
+	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // a grant that reappears at the vault must be revoked again
 		return Dropped
 	case f.Now.Unix() >= g.Exp: // the grant itself states the expiry, so no vault is needed
 		return string(grant.Expired)
@@ -79,11 +78,11 @@ func status(g *grant.Content, f Facts) string {
 		return Unknown
 	case vaultClaimsEnd: // without a receipt, the vault could still be honouring the grant
 		return Unconfirmed
-	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // outranks paused and missing: no vault would accept this signature again
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // checked before paused and missing: no vault would accept this signature again
 		return string(grant.KeyGone)
 	case f.Held != vault.Live: // paused or missing: the vault denies access, whatever the registry says
 		return f.Held
-	case f.Offline: // outdated strands could make a working grant look harmless
+	case f.Offline: // checking against outdated strands could report a working grant as inactive
 		return vault.Live
 	}
 	return atGate(*g, f)

@@ -20,24 +20,24 @@ func Expiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
 type Successor struct {
 	Name    grant.Name
 	Content *grant.Content
-	Status  string // as returned by Judge
+	Status  string // as returned by Evaluate
 }
 
 // Step is the next action in replacing a grant.
 type Step string
 
-// The successor is deposited first, so that the company always has a grant. The old grant's gate then settles any race
-// between devices: the first ending receipt that it signs wins.
+// The steps of replacing a grant. The successor is deposited first, so that the company always has a grant. If several devices
+// race, the old grant's gate decides: the first ending receipt that it signs wins.
 const (
 	Deposit Step = "deposit" // sign the successor, and deposit it
-	Replace Step = "replace" // mark the old grant as replaced by the returned successor
-	Done    Step = "done"    // the returned successor is in force
+	Replace Step = "replace" // mark the old grant as replaced by the successor that NextStep returns
+	Done    Step = "done"    // the successor that NextStep returns is in force
 	Stop    Step = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
 )
 
-// Next returns the next step in replacing a grant with the successor want. end is the old grant's ending receipt, or
-// nil. successors lists the successors that already exist, from an interrupted attempt or another device. After Done or
-// Stop, revoke the grants that Strays returns.
+// NextStep returns the next step in replacing a grant with the successor want. end is the receipt that ended the old grant, or
+// nil. successors lists the successors that already exist, from an interrupted attempt or another device. After Done or Stop,
+// revoke the grants that StraySuccessors returns.
 func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {
@@ -66,9 +66,8 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// Strays returns the successors that the old grant's ending receipt does not name. The caller must revoke them and
-// their own successors, or access would continue after the revocation. Strays returns nil if the old grant has not
-// ended.
+// StraySuccessors returns the successors that the old grant's ending receipt does not name. The caller must revoke them and their
+// own successors, or access would continue after the revocation. The result is nil if the old grant has not ended.
 func Strays(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !Final(s.Status) || s.Status == string(grant.Replaced)

@@ -68,7 +68,7 @@ func (s Sheet) line() string {
 	return sheetMark + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
-// Text returns the sheet for printing. recovery is the command that reads it back. Each note becomes a comment.
+// Text returns the printable sheet. recovery is the recovery command to print on it. Each note is printed as a # comment.
 func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 	code, err := qr.Encode(s.line(), qr.M)
 	if err != nil {
@@ -103,7 +103,7 @@ func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 	return b.String(), nil
 }
 
-// halfBlocks has the characters that show two modules of a QR code, one above the other.
+// halfBlocks maps two vertically adjacent QR code modules to the character that draws them.
 var halfBlocks = map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {false, true}: '▄', {true, true}: '█'}
 
 var (
@@ -113,7 +113,8 @@ var (
 	sheetVersion = regexp.MustCompile(sheetMark + `\w*`)
 	numberedWord = regexp.MustCompile(`(?:^|[\s\pZ])(\d\d?)[.)]?[\s\pZ]+([a-z]+)`) // such as "7. apple"
 
-	// spacedID matches a whole identifier that may have white space in it: the browser wallet shows it in groups of four.
+	// spacedID matches a passport identifier that may contain white space, since the browser wallet shows it in groups of four
+	// characters.
 	spacedID = regexp.MustCompile(`did:[\s\pZ]*dcann:[\s\pZ]*[a-z]{2}:(?:[\s\pZ]*[a-z2-7]){56}\b`)
 )
 
@@ -125,7 +126,7 @@ func Parse(text []byte) (Sheet, error) {
 		return Sheet{}, invalid("%v", err)
 	}
 
-	plain = bytes.ToValidUTF8(plain, []byte(" ")) // all that counts on a sheet is ASCII
+	plain = bytes.ToValidUTF8(plain, []byte(" ")) // all significant characters on a sheet are ASCII
 	content := strings.ToLower(string(sheetNote.ReplaceAll(plain, nil)))
 	content = spacedID.ReplaceAllStringFunc(content, func(id string) string {
 		return strings.Join(strings.Fields(id), "")
@@ -160,7 +161,7 @@ func findInText(content string) (_ Sheet, ok bool) {
 	return s, err == nil
 }
 
-// parseTokens parses lower-case text that has nothing but a sheet's tokens.
+// parseTokens parses lower-case text that contains only a sheet's header, labels, identifier, numbers and words.
 func parseTokens(content string) (s Sheet, err error) {
 	words := map[int]string{}
 	next := 1
@@ -172,7 +173,7 @@ func parseTokens(content string) (s Sheet, err error) {
 			if s.Passport, err = registry.ParseID(token); err != nil {
 				return s, invalid("the identifier on the sheet is mistyped: %v", err)
 			}
-		case token == sheetMark+"1", strings.HasSuffix(token, ":"): // a label
+		case token == sheetMark+"1", strings.HasSuffix(token, ":"): // the header or a label such as "words:" is ignored
 		case notNumber == nil:
 			next = number
 		case next < 1 || next > sheetWords || words[next] != "":
@@ -209,8 +210,8 @@ func listed(typed string) string {
 	return ""
 }
 
-// Key returns the sheet's key, which must be in among. If it is not, Key tries every other word in each position, so
-// that the error can name the wrong word. The error's kind is Invalid.
+// Key returns the sheet's private key, whose public key must be in among. If it is not, Key tries every BIP-39 word in each
+// position, so that the error can name the wrong word. The error's kind is Invalid.
 func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {
 		key, err := keyOf(words)
@@ -245,7 +246,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
 }
 
-// UnlistedKey returns the key of a sheet that the passport need not list. It checks only the checksum in the words. The
+// UnlistedKey is like Key, but does not require that the passport lists the key. It verifies only the BIP-39 checksum. The
 // error's kind is Invalid.
 func (s Sheet) UnlistedKey() (jws.PrivateKey, error) {
 	key, err := keyOf(s.Words)

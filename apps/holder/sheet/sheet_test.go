@@ -106,7 +106,7 @@ func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 	}
 	other.Passport = example.Passport
 
-	// Each bad sheet is listed under the text of its error.
+	// The map key is the expected error text.
 	for want, saved := range map[string]string{
 		`word 3, "tanck", is not in the word list`: with(" 3 thank", " 3 tanck"),
 		`word 3, "tank", is wrong`:                 with(" 3 thank", " 3 tank"),

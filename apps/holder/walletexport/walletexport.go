@@ -23,18 +23,19 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// An export is a gzip-compressed tar file. Its first entry is archiveMark, which holds the format version. The other
-// entries are the files of the wallet directory.
+// An export is a gzip-compressed tar file. Its first entry is markerFile, which holds the format version. The other entries are
+// the files of the wallet directory.
 const (
 	archiveMark = "dcann-wallet.json"
 
-	// MaxExport is the size limit in bytes for an export, and for the total of its files.
+	// MaxExport is the size limit in bytes, both for the compressed export and for the sum of its files.
 	MaxExport = 1 << 30
 
 	maxExportFiles = 100_000
 )
 
-// Export returns a wallet directory as one file, and the number of its files. It leaves out the resolver's cache.
+// Export packs a wallet directory into an archive, and returns the archive and the number of files. It omits the resolver's
+// cache.
 func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 	var out bytes.Buffer
 	packed := gzip.NewWriter(&out)
@@ -168,7 +169,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 
 	r := tar.NewReader(packed)
 	size := int64(0)
-	for files = -1; ; files++ { // the first entry, archiveMark, is not counted
+	for files = -1; ; files++ { // the first entry, markerFile, is not counted
 		h, err := r.Next()
 		if err == io.EOF && files >= 0 {
 			break
@@ -206,7 +207,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 	return files, nil
 }
 
-// createFile creates a private file, and the directories above it.
+// createFile creates a file that only its owner can read, and any missing parent directories.
 func createFile(path string, content []byte) error {
 	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// packArchive returns a tar.gz archive. files has names and contents in turn.
+// packArchive returns a tar.gz archive. files alternates between file names and contents.
 func packArchive(t *testing.T, files ...string) []byte {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)
@@ -23,7 +23,7 @@ func packArchive(t *testing.T, files ...string) []byte {
 		if err := w.WriteHeader(&tar.Header{Name: files[i], Size: int64(len(files[i+1]))}); err != nil {
 			t.Fatal(err)
 		}
-		_, _ = w.Write([]byte(files[i+1])) // Close reports it
+		_, _ = w.Write([]byte(files[i+1])) // Close reports any write error
 	}
 
 	if err := errors.Join(w.Close(), zip.Close()); err != nil {
@@ -32,24 +32,25 @@ func packArchive(t *testing.T, files ...string) []byte {
 	return out.Bytes()
 }
 
-// Import unpacks a whole wallet export, or leaves nothing. The entry archiveMark identifies an export, and has its version.
+// Import either unpacks a whole wallet export or leaves no files behind. The entry markerFile identifies an export, and holds its
+// format version.
 func TestImportIsAtomic(t *testing.T) {
 	t.Parallel()
-	const mark = `{"v":1}`
-	good := packArchive(t, archiveMark, mark, "keys/a.pem", "key", "resolver/cache", "x")
+	const marker = `{"v":1}`
+	good := packArchive(t, archiveMark, marker, "keys/a.pem", "key", "resolver/cache", "x")
 	flipped := bytes.Clone(good)
-	flipped[len(flipped)-6]++ // in the checksum
+	flipped[len(flipped)-6]++ // corrupts the gzip checksum
 
-	// Each bad archive is listed under the text of its error.
+	// The map key is the expected error text.
 	for want, archive := range map[string][]byte{
 		"is not a wallet export":                []byte("hello"),
 		"not a wallet export":                   packArchive(t, "keys/a.pem", "key"),
 		"cut short":                             good[:len(good)-12],
 		"checksum":                              flipped,
 		"export has format version 2":           packArchive(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
-		"json has format version 2":             packArchive(t, archiveMark, mark, "owner.json", `{"v":2}`),
-		"does not belong in a wallet directory": packArchive(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
-		"exists":                                packArchive(t, archiveMark, mark, "a", "1", "a", "2"),
+		"json has format version 2":             packArchive(t, archiveMark, marker, "owner.json", `{"v":2}`),
+		"does not belong in a wallet directory": packArchive(t, archiveMark, marker, "keys/a.pem", "key", "../outside", "x"),
+		"exists":                                packArchive(t, archiveMark, marker, "a", "1", "a", "2"),
 	} {
 		parent := t.TempDir()
 		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)
@@ -61,7 +62,7 @@ func TestImportIsAtomic(t *testing.T) {
 		}
 	}
 
-	// Export needs a wallet with files, and Import needs an empty one.
+	// Export rejects an empty wallet, and Import rejects a non-empty one.
 	first, second := wallet.Dir(t.TempDir()), wallet.Dir(t.TempDir())
 	if _, _, err := Export(first); err == nil {
 		t.Error("an empty wallet was exported")

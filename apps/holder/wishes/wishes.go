@@ -20,7 +20,7 @@ type keptWishes struct {
 	Wishes []offers.Wish `json:"wishes"`
 }
 
-// Read returns the wishes of a wallet directory.
+// Read returns the wishes stored in a wallet directory, or nil if it has none.
 func Read(dir wallet.Dir) ([]offers.Wish, error) {
 	var kept keptWishes
 	if err := walletdir.Read(walletdir.Path(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -1,7 +1,6 @@
-// Package boltdb keeps a gate's rows in one file, with bbolt. One process at a time can open the file.
+// Package boltdb stores a gate's rows in a single bbolt file. Only one process at a time can open the file.
 //
-// The bucket "rows" has the gate's rows. The bucket "meta" has the file's format version, in decimal, under the key
-// "format".
+// The bucket "rows" holds the gate's rows. The bucket "meta" holds the file's format version, in decimal, under the key "format".
 package boltdb
 
 import (
@@ -38,17 +37,17 @@ var (
 type Store struct {
 	db            *bolt.DB
 	committing    atomic.Pointer[group] // the latest group whose commit has begun
-	waiting       atomic.Int64          // the number of Updates that wait for mu
+	waiting       atomic.Int64          // the number of Updates waiting to lock mu
 	snapshotCount atomic.Int64          // the number of running Snapshots
-	lacksFreelist atomic.Bool           // the file's last commit has left the freelist out; written under mu
+	lacksFreelist atomic.Bool           // the last commit did not write the freelist; modified under mu
 
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
 
 	mu      sync.Mutex
-	open    *group // the group with the open transaction; not nil only while another Update waits to join it
+	open    *group // the group whose transaction is open; non-nil only while another Update waits to join it
 	closing bool
 
-	failure  error // of the last commit that has failed
+	failure  error // the error of the last failed commit
 	failedAt time.Time
 }
 
@@ -65,7 +64,7 @@ func Open(path string) (*Store, error) {
 		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoFreelistSync: true, InitialMmapSize: mapSize(path),
 	}
 	db, err := bolt.Open(path, 0o600, options)
-	if errors.Is(err, syscall.ENOMEM) { // the address space of this process is limited
+	if errors.Is(err, syscall.ENOMEM) { // this process has a limit on its address space
 		options.InitialMmapSize = 0
 		db, err = bolt.Open(path, 0o600, options)
 	}
@@ -76,7 +75,7 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, storage.MarkFull(err))
 	}
 
-	db.NoFreelistSync = false // a new file gets its freelist
+	db.NoFreelistSync = false // so that the first commit to a new file writes the freelist
 	if err := prepare(db); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", path, storage.MarkFull(err)), db.Close())
 	}
@@ -143,7 +142,7 @@ func checkFormat(tx *bolt.Tx) error {
 	return nil
 }
 
-// View runs fn on one consistent state.
+// View runs fn on a consistent snapshot of the rows.
 func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -166,8 +165,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	return fn(&reader{rows: tx.Bucket(rowsBucket), ctxErr: ctx.Err})
 }
 
-// Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so each commit adds the pages that it
-// changes to the file. Later commits reuse them.
+// Snapshot is like View. While it runs, bbolt cannot reuse freed pages, so each commit grows the file by the pages that it
+// changes. Commits after the Snapshot reuse that space.
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
 	s.snapshots.RLock()
 	defer s.snapshots.RUnlock()
@@ -175,7 +174,7 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 	s.snapshotCount.Add(1)
 	defer func() {
 		s.snapshotCount.Add(-1)
-		if s.lacksFreelist.Load() { // otherwise a Snapshot waits for no writer
+		if s.lacksFreelist.Load() { // checked first, so that a Snapshot normally never waits for a writer
 			s.writeMissingFreelist()
 		}
 	}()

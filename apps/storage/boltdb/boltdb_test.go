@@ -35,7 +35,8 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// updateInOneGroup runs the Update first, and holds it until n calls of later are queued behind it. It returns all results.
+// updateInOneGroup starts an Update with the function first, and blocks it until n Updates with the function later are queued
+// behind it. It returns the errors of all Updates.
 func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {
@@ -54,7 +55,7 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 	return errs
 }
 
-// Updates that queue up behind a running one are committed with it, but each succeeds or fails by itself.
+// Updates that queue up behind a running Update share its commit, but each succeeds or fails independently.
 func TestUpdatesShareOneCommit(t *testing.T) {
 	s := open(t, t.TempDir())
 	refused := errors.New("refused")
@@ -62,7 +63,7 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 	before := s.committing.Load().id
 	turn := 0
 
-	// Every second of the queued Updates writes and then fails. Only its own writes must be undone.
+	// Every other queued Update writes and then fails. Only that Update's own writes must be undone.
 	errs := updateInOneGroup(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
 		turn++
 		if err := tx.Put(fmt.Sprint("n", turn), nil); err != nil || turn%2 == 0 {
@@ -88,8 +89,8 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 		t.Errorf("got %d failed Updates, want 10", failed)
 	}
 
-	// Each word is a key followed by its value. "kept" has the first Update's value, and only the even turns have left a
-	// row.
+	// Each word is a key followed by its value. "kept" has the first Update's value, and only the even-numbered Updates have left
+	// a row.
 	if want := "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 "; rows != want {
 		t.Errorf("rows: got %q, want %q", rows, want)
 	}
@@ -122,7 +123,7 @@ func TestOpenRefusesLockedNewerOrForeignFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	refused := func(want string) {
-		synctest.Test(t, func(t *testing.T) { // Open waits for the lock
+		synctest.Test(t, func(t *testing.T) { // fake time skips Open's wait for the file lock
 			if _, err := Open(filepath.Join(dir, "gate.db")); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("Open: %v, want %q", err, want)
 			}
@@ -150,7 +151,8 @@ func pagesWritten(t *testing.T, s *Store, n int) int64 {
 	return (after.TxStats.GetPageAlloc() - before.TxStats.GetPageAlloc()) / int64(s.db.Info().PageSize)
 }
 
-// inflatedFile returns a directory whose store has 8,500 free pages, and their list as earlier releases wrote it.
+// inflatedFile returns a directory with a store that has 8,500 free pages. The file includes the full freelist, as earlier
+// releases wrote it.
 func inflatedFile(t *testing.T) string {
 	dir := t.TempDir()
 	must(t, open(t, dir).Close())
@@ -190,13 +192,13 @@ func TestInflatedFileHasCheapCommits(t *testing.T) {
 	}
 }
 
-// A crash can leave the file without its freelist, and Close must not. Opening a file writes nothing in either case.
+// A crash may leave the file without its freelist, but Close must write it. Open must not commit anything in either case.
 func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	dir := inflatedFile(t)
 	s := open(t, dir)
 	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
 	lastCommit := s.committing.Load().id
-	must(t, s.db.Close()) // as in a crash
+	must(t, s.db.Close()) // simulates a crash
 
 	s = open(t, dir)
 	must(t, storagetest.Put(t.Context(), s, "next", "2"))
@@ -209,7 +211,7 @@ func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	lastCommit = s.committing.Load().id
 	must(t, s.Close())
 
-	// With the options of earlier releases, bbolt makes a commit of its own if the freelist is missing.
+	// With the default options, which earlier releases use, bbolt makes an extra commit if the freelist is missing.
 	closed := s.committing.Load().id
 	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
 	must(t, err)

@@ -29,7 +29,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 
-	// The second Update's error rests on the first one's write. That write is never committed, so both must report ErrFull.
+	// The second Update's error depends on the first Update's write. That write is never committed, so both must report ErrFull.
 	for _, err := range updateInOneGroup(t, s, 1,
 		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
 		func(storage.Tx) error { return errors.New("revoked already") },
@@ -48,14 +48,14 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("Get of the refused row: got %v, want ErrNotFound", err)
 	}
 
-	// With room again, the store works, and has lost nothing.
+	// Once space is freed, the store works again, and has lost nothing.
 	must(t, os.Remove(filler))
 	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
 	_, err := storagetest.Get(t.Context(), s, "kept")
 	must(t, err)
 }
 
-// The free pages are scattered, so their list would have to go to the end of the file.
+// The free pages are scattered, so writing the freelist would require growing the file. The commits must succeed by omitting it.
 func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 	dir := storagetest.SmallDisk(t)
 	s := open(t, dir)
@@ -71,7 +71,7 @@ func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 		return nil
 	}))
 
-	// Rewrite every second leaf during a backup, and fill the disk before that ends.
+	// Rewrite every other leaf page during a Snapshot, and fill the disk before the Snapshot ends.
 	filler := filepath.Join(dir, "filler")
 	must(t, s.Snapshot(t.Context(), func(storage.Reader) error {
 		must(t, s.Update(t.Context(), func(tx storage.Tx) error {
@@ -93,7 +93,7 @@ func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 		t.Error("a long freelist was written on a full disk")
 	}
 
-	// With room again, the next commit writes the list.
+	// Once the disk has space again, the next commit writes the freelist.
 	must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT, "size=32m"))
 	must(t, storagetest.Put(t.Context(), s, key(0), "again"))
 	if s.lacksFreelist.Load() {

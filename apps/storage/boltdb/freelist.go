@@ -18,25 +18,26 @@ import (
 	"github.com/dcann/dcann/apps/storage/internal/disk"
 )
 
-// This file decides which commits write bbolt's freelist, and prepares the start of a file that lacks it.
+// This file decides which commits write bbolt's freelist, and speeds up opening a file that lacks the freelist.
 //
-// A commit writes the list whole, at 8 bytes for each free page. Without the list, bbolt rebuilds it after a crash or a failed
-// commit, by walking all pages in use.
+// A commit writes the whole freelist, at 8 bytes per free page. If the freelist is missing after a crash or a failed commit,
+// bbolt rebuilds it by walking all pages in use.
 
 const (
-	// maxFreelist is the number of free pages up to which a commit writes their list. A small commit then writes about four
-	// times as many bytes. Only Close writes a longer list.
+	// maxFreelist is the length, in pages, of the longest freelist that a commit writes. At this length, a small commit writes
+	// about four times as many bytes as usual. Only Close writes a longer freelist.
 	maxFreelist = 8192
 
-	// shortFreelist replaces maxFreelist in two cases. A Snapshot keeps every copy of the list, so a long one would make the
-	// file grow exponentially. And on a full disk, the file may have no run of free pages for a long list.
+	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. A Snapshot pins every copy of the freelist, so a
+	// long freelist would make the file grow exponentially. On a full disk, the file may lack enough contiguous free pages to
+	// store a long freelist.
 	shortFreelist = 1024
 
-	// minFreeBytes is the free space below which the disk counts as full. It leaves a margin for other writers.
+	// minFreeBytes is the free space below which the disk is treated as full. It leaves a margin for other writers.
 	minFreeBytes = 4 << 20
 
-	// fullDiskTime is how long the disk also counts as full after a failed commit. The free space does not show a user's
-	// quota.
+	// fullDiskTime is how long the disk is treated as full after a failed commit. Checking the free space is not enough, because
+	// it does not reflect per-user quotas.
 	fullDiskTime = 10 * time.Minute
 )
 
@@ -70,7 +71,8 @@ func (s *Store) canGrow() bool {
 	return total == 0 || free >= minFreeBytes
 }
 
-// writeMissingFreelist makes an empty commit, if that adds the freelist. If it fails, the next Open only takes longer.
+// writeMissingFreelist makes an empty commit to write the freelist, if it is missing and wantsFreelist allows it. A failure is
+// ignored, because it only makes the next Open slower.
 func (s *Store) writeMissingFreelist() {
 	_ = s.Update(context.Background(), func(storage.Tx) error {
 		if s.lacksFreelist.Load() && s.wantsFreelist() {
@@ -85,14 +87,14 @@ func (s *Store) writeMissingFreelist() {
 //
 // A file of more than cacheBytes is neither read nor checked, because each pass would go to the disk again. 0 means no limit.
 func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
-	// The file may be new, or in use. The caller's own attempt to open it reports any failure.
+	// Errors from opening the file are ignored: it may be new or in use, and Open will report any real failure.
 	file, err := os.Open(path)
 	if err != nil {
 		return false, nil
 	}
 	defer file.Close()
 
-	db, err := bolt.Open(path, 0, &bolt.Options{Timeout: time.Second, ReadOnly: true}) // this loads no freelist
+	db, err := bolt.Open(path, 0, &bolt.Options{Timeout: time.Second, ReadOnly: true}) // a read-only open does not load the freelist
 	if err != nil {
 		return false, nil
 	}
@@ -129,7 +131,8 @@ func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
 	return err == nil && binary.NativeEndian.Uint64(number[:]) == math.MaxUint64
 }
 
-// checkPages visits all keys. bbolt's own walk panics on a damaged page, in a goroutine where nobody can recover.
+// checkPages visits all keys, and returns an error if a page is damaged. bbolt's freelist rebuild would panic on such a page, in
+// a goroutine of its own where the panic cannot be recovered.
 func checkPages(tx *bolt.Tx) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

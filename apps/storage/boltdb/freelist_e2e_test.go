@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/cgroup"
 )
 
-// BenchmarkOpenAfterCrash opens a store without its freelist, with a cold page cache. The reference is bbolt without the preload.
+// BenchmarkOpenAfterCrash opens a store without its freelist, with a cold page cache. The baseline is plain bbolt without the
+// preload.
 func BenchmarkOpenAfterCrash(b *testing.B) {
 	commits := 100
 	if testing.Short() {

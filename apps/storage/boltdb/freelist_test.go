@@ -29,9 +29,9 @@ func TestCrashAfterSnapshotLeavesFreelist(t *testing.T) {
 		}))
 		pagesWritten(t, s, laterCommits)
 		lastCommit := s.committing.Load().id
-		must(t, s.db.Close()) // as in a crash
+		must(t, s.db.Close()) // simulates a crash
 
-		// With its default options, bbolt makes a commit of its own if the freelist is missing.
+		// With its default options, bbolt makes an extra commit if the freelist is missing.
 		db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
 		must(t, err)
 		must(t, db.View(func(tx *bolt.Tx) error {
@@ -44,7 +44,7 @@ func TestCrashAfterSnapshotLeavesFreelist(t *testing.T) {
 	}
 }
 
-// damagedFile returns the path of a store whose only page of rows is damaged.
+// damagedFile returns the path of a store whose single leaf page is corrupt.
 func damagedFile(t *testing.T, lacksFreelist bool) string {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "gate.db")
@@ -66,7 +66,7 @@ func damagedFile(t *testing.T, lacksFreelist bool) string {
 	return path
 }
 
-// The damaged page would show a pass over the rows.
+// The file has a damaged page, so preloadWithoutFreelist would fail if it read the rows.
 func TestStoreLargerThanMemoryIsNotPreloaded(t *testing.T) {
 	for _, lacksFreelist := range []bool{false, true} {
 		const cacheBytes = 4096
@@ -81,7 +81,7 @@ func TestStoreLargerThanMemoryIsNotPreloaded(t *testing.T) {
 	}
 }
 
-// Open reads the rows only if the freelist is missing. A damaged page is then an error, and not a panic.
+// Open reads the rows only if the freelist is missing. In that case a damaged page must cause an error, not a panic.
 func TestOpenWithDamagedPage(t *testing.T) {
 	for _, lacksFreelist := range []bool{false, true} {
 		s, err := Open(damagedFile(t, lacksFreelist))

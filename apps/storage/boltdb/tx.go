@@ -12,7 +12,7 @@ import (
 // reader implements storage.Reader on a bbolt transaction.
 type reader struct {
 	rows   *bolt.Bucket
-	ctxErr func() error // the Err of the caller's context
+	ctxErr func() error // the Err method of the caller's context
 }
 
 func (r *reader) Get(key string) ([]byte, error) {
@@ -50,14 +50,14 @@ type writer struct {
 // row is a key with its value. A nil value means that the row is absent.
 type row struct{ key, value []byte }
 
-// Lock has nothing to do, since Updates run one at a time.
+// Lock is a no-op, since Updates run one at a time.
 func (w *writer) Lock(string) error { return nil }
 
 func (w *writer) Put(key string, value []byte) error {
 	if err := storage.CheckKey(key); err != nil {
 		return err
 	}
-	return w.write(row{[]byte(key), append([]byte{}, value...)}) // a copy that is never nil, which would mean absent
+	return w.write(row{[]byte(key), append([]byte{}, value...)}) // copies value; never nil, because nil means absent
 }
 
 func (w *writer) Delete(key string) error { return w.write(row{key: []byte(key)}) }

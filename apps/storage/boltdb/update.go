@@ -13,22 +13,22 @@ import (
 
 // This file implements group commit: concurrent Updates share one bbolt transaction.
 
-// maxGroup limits the size of a group, and so how long its first Update waits for later ones.
+// maxGroup limits the number of Updates in a group, which bounds how long the first Update waits for the commit.
 const maxGroup = 512
 
-// failurePause is how long Updates fail at once after a failed commit to a file without its freelist. Otherwise each would
-// read the whole file under the lock.
+// failurePause is how long Updates fail fast after a failed commit, if the file lacks its freelist. Without the pause, each
+// failed commit would make bbolt read the whole file to rebuild the freelist, while mu is held.
 const failurePause = 5 * time.Second
 
 // group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
 // arrived while the previous commit was running. A lone Update commits at once.
 type group struct {
-	id      int // of the transaction
+	id      int // the bbolt transaction's ID
 	tx      *bolt.Tx
 	size    int
-	written bool          // an Update has written and succeeded
+	written bool          // at least one Update has written successfully
 	done    chan struct{} // closed after the commit or rollback
-	err     error         // final once done is closed
+	err     error         // read only after done is closed
 }
 
 // Update runs fn in the caller's goroutine. Only one fn runs at a time.
@@ -108,7 +108,7 @@ func (s *Store) commitIfLast() {
 	s.db.NoFreelistSync = !s.wantsFreelist()
 
 	s.committing.Store(g)
-	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
+	g.err = errors.New("the database commit was interrupted") // stays set if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
 	if g.err != nil {

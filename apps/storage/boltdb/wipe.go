@@ -37,7 +37,7 @@ func (s *Store) Wipe(ctx context.Context) error {
 	return nil
 }
 
-// wipeFrom wipes the free pages among the wipePages pages from first on. It returns io.EOF at the end of the file.
+// wipeFrom zeroes the free pages in the range [first, first+wipePages). It returns io.EOF at the end of the file.
 func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 	// Wait for running Snapshots here, and not inside the Update below, where the wait would block all other Updates.
 	s.snapshots.Lock()

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// bbolt leaves deleted rows in the free pages of its file. Wipe overwrites those, but first waits for readers that may
+// bbolt leaves deleted rows in the free pages of its file. Wipe overwrites these pages, but first waits for readers that may
 // still use them.
 func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "rows")
@@ -22,7 +22,7 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 	storagetest.Must(t, err)
 	defer s.Close()
 
-	// There are two kinds of rows, n of each. The "secret" ones will be deleted.
+	// Write n "secret" rows, which will be deleted, and n "kept" rows.
 	const n = 3000 // more than wipePages
 	value := func(kind string) []byte { return bytes.Repeat([]byte(kind), 400) }
 	change := func(kind string, fn func(tx storage.Tx, key string) error) {
@@ -47,7 +47,7 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 		change(kind, func(tx storage.Tx, key string) error { return tx.Put(key, value(kind)) })
 	}
 
-	// A reader from before the deletion must see the secret rows intact, for as long as its View lasts.
+	// A View that began before the deletion must see the secret rows intact until it returns.
 	var reader sync.WaitGroup
 	began := make(chan struct{})
 	reader.Go(func() {

@@ -20,15 +20,15 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Options says where the bucket is. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or else from
-// the shared file of credentials (AWS_SHARED_CREDENTIALS_FILE, AWS_PROFILE).
+// Options configures the connection to the bucket. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or else
+// from the shared credentials file (AWS_SHARED_CREDENTIALS_FILE, AWS_PROFILE).
 type Options struct {
 	// Endpoint is the server's URL, such as https://s3.example. The default is AWS_ENDPOINT_URL_S3, then
 	// AWS_ENDPOINT_URL, then Amazon S3.
 	Endpoint string `flag:"bucket-endpoint" help:"URL of the bucket's S3 server (default AWS_ENDPOINT_URL, or Amazon S3)"`
 	// Region defaults to AWS_REGION, then AWS_DEFAULT_REGION, then the region that the server reports.
 	Region string `flag:"bucket-region" help:"region of the bucket (default AWS_REGION)"`
-	// InstanceCredentials allows, as a last resort, the role of this machine, container or pod. That asks the
+	// InstanceCredentials allows falling back to the role of this machine, container or pod, which requires a request to the
 	// cloud's metadata service.
 	InstanceCredentials bool `flag:"bucket-instance-role" help:"if no credentials are set, get this machine's from the cloud metadata service"`
 	// TempDir is where an upload buffers its current part of up to 8 MiB, when other uploads use all 64 MiB of the memory
@@ -36,12 +36,12 @@ type Options struct {
 	TempDir string
 }
 
-// Store is a storage.Blobs.
+// Store implements storage.Blobs on an S3 bucket.
 type Store struct {
 	client         *s3.Client
 	bucket, prefix string
 	tempDir        string
-	memory         chan []byte // the free buffers for parts; a nil one is not yet allocated
+	memory         chan []byte // pool of free part buffers; a nil entry is allocated on first use
 }
 
 func newStore(bucket, prefix, tempDir string) *Store {
@@ -52,8 +52,8 @@ func newStore(bucket, prefix, tempDir string) *Store {
 	return s
 }
 
-// Open checks that the bucket of location, s3://bucket or s3://bucket/prefix, exists. The credentials must allow
-// ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
+// Open connects to the bucket at location, which is s3://bucket or s3://bucket/prefix, and checks that it exists. The credentials
+// must allow ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	bucket, prefix, err := s3.ParseLocation(location)
 	if err != nil {
@@ -65,7 +65,8 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
 	}
 
-	// Without the permission GetBucketLocation, the client assumes us-east-1. The refusal names the right region.
+	// Without the GetBucketLocation permission, the client assumes us-east-1. The error response then names the correct region,
+	// so reconnect with it.
 	err = s.exists(ctx)
 	if region := s.client.OtherRegion(err); region != "" && s.client.Region == "" {
 		s.client.CloseIdle()
@@ -90,7 +91,8 @@ func (s *Store) connect(o Options) (err error) {
 	return asStorageError(err)
 }
 
-// asStorageError gives a wrong setting the type that the callers of a store look for.
+// asStorageError converts an s3.SettingError to the storage.SettingError that callers check for. Other errors are returned
+// unchanged.
 func asStorageError(err error) error {
 	if wrong, ok := err.(s3.SettingError); ok {
 		return storage.SettingError(wrong)
@@ -98,7 +100,7 @@ func asStorageError(err error) error {
 	return err
 }
 
-// Open begins to fetch the blob. Reading it from the start takes no further request.
+// Open sends the GET request for the blob, so reading it from the start needs no further request.
 func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error) {
 	if err := storage.CheckName(name); err != nil {
 		return nil, err
@@ -120,7 +122,7 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 	return &object{fetch: fetch, size: size, body: body}, nil
 }
 
-// Delete removes the object. A bucket with versioning keeps its content.
+// Delete removes the object. If the bucket has versioning, the content remains as a noncurrent version.
 func (s *Store) Delete(ctx context.Context, name string) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
@@ -134,7 +136,7 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// ListFrom implements storage.Blobs. A position is a name. It skips objects in subfolders of the prefix.
+// ListFrom implements storage.Blobs, using blob names as positions. It skips objects in subfolders of the prefix.
 func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
 	prefix := strings.TrimPrefix(s.prefix+"/", "/")
 	options := minio.ListObjectsOptions{Prefix: prefix}
@@ -161,7 +163,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// wrapError maps an S3 error to the errors of package storage, and adds what was being done.
+// wrapError maps an S3 error to the errors of package storage, and prefixes it with the operation and the blob's name.
 func wrapError(doing, name string, err error) error {
 	if err == nil {
 		return nil

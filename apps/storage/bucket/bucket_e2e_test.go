@@ -76,7 +76,7 @@ func TestWithServer(t *testing.T) {
 			refused(location, "write the bucket as")
 		}
 
-		// The credentials are wrong, and then missing.
+		// Try wrong credentials, and then none.
 		t.Setenv("AWS_SECRET_ACCESS_KEY", "hunter2")
 		refused("s3://vault", "open bucket vault at")
 		for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"} {
@@ -94,7 +94,7 @@ func TestWithServer(t *testing.T) {
 	})
 }
 
-// checkMemoryUse counts all that an upload and a download allocate, which is an upper bound of what they hold at once.
+// checkMemoryUse limits the total bytes that an upload and a download allocate, which is an upper bound on their peak memory use.
 func checkMemoryUse(t *testing.T, s *Store) {
 	size := int64(96 << 20)
 	name := storagetest.Name()

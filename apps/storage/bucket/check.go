@@ -13,8 +13,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 )
 
-// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the permission
-// GetBucketVersioning to detect that, and GetLifecycleConfiguration to see a rule that removes them.
+// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the GetBucketVersioning
+// permission to detect versioning, and GetLifecycleConfiguration to find a rule that expires old versions.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	if err := s.exists(ctx); err != nil {
 		return nil, fmt.Errorf("bucket %s: %w", s.bucket, s.explain(ctx, err))
@@ -31,7 +31,7 @@ func (s *Store) versioningWarning(ctx context.Context) string {
 
 	var warning string
 	switch {
-	case status/100 == 4, status == http.StatusNotImplemented: // the permission is optional, and so is the feature
+	case status/100 == 4, status == http.StatusNotImplemented: // the gate may lack the permission, or the server may not support versioning
 		return ""
 	case err != nil:
 		return "the bucket's versioning cannot be checked: " + err.Error()
@@ -75,9 +75,10 @@ func (s *Store) exists(ctx context.Context) error {
 	return err
 }
 
-// explain finds the cause of an error of exists.
+// explain adds the likely cause to an error returned by s.exists.
 func (s *Store) explain(ctx context.Context, err error) error {
-	// The answer to HEAD has no body, so a wrong key, a wrong clock and a missing permission look alike. A listing tells them apart.
+	// A HEAD response has no body, so a wrong key, clock skew and a missing permission look alike. The error from a list request
+	// distinguishes them.
 	status := minio.ToErrorResponse(err).StatusCode
 	detailed := err
 	if status == http.StatusBadRequest || status == http.StatusForbidden {

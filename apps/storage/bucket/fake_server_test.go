@@ -42,7 +42,8 @@ func newFakeGoogleStore(t *testing.T, h http.HandlerFunc) *Store {
 	return s
 }
 
-// acceptUploads takes uploads that have a length, a right MD5 and no streaming signature, and counts their bytes.
+// acceptUploads returns a handler that accepts uploads with a Content-Length, a correct MD5 and no streaming signature. It adds
+// their sizes to got.
 func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		sum := md5.New()
@@ -80,8 +81,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-// Uploads share a fixed number of buffers, and the rest use temporary files. So many slow clients can neither exhaust
-// the memory nor block another upload.
+// Uploads share a fixed number of memory buffers, and further uploads use temporary files. Even many slow clients therefore
+// cannot exhaust memory or block another upload.
 func TestUploadsShareTheirMemory(t *testing.T) {
 	const clients, size = 40, 1<<20 + 1
 	var got atomic.Int64
@@ -113,7 +114,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&during)
 
-	// Another upload does not have to wait for them.
+	// A new upload does not wait for the stalled uploads.
 	if err := s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size))); err != nil {
 		t.Errorf("beside slow uploads: %v", err)
 	}
@@ -130,7 +131,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 	}
 }
 
-// Check warns of a bucket that keeps old versions forever, because erased files would stay there.
+// Check warns if a bucket keeps old versions forever, because erased files would remain in it.
 func TestCheck(t *testing.T) {
 	const versioned = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 	const suspended = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
@@ -140,7 +141,7 @@ func TestCheck(t *testing.T) {
 	}
 
 	for _, c := range []struct {
-		name, versioning, lifecycle string // empty: the gate may not read it
+		name, versioning, lifecycle string // XML responses; empty means 403 Forbidden
 		warnings                    int
 	}{
 		{name: "no versions", versioning: "<VersioningConfiguration/>", lifecycle: "", warnings: 0},
@@ -175,7 +176,7 @@ func TestOutage(t *testing.T) {
 		"503":       func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 		"no answer": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 	} {
-		synctest.Test(t, func(t *testing.T) { // the client pauses between its tries
+		synctest.Test(t, func(t *testing.T) { // fake time skips the client's retry delays
 			s := newFakeGoogleStore(t, h)
 			var wg sync.WaitGroup
 			wg.Go(func() {
@@ -192,13 +193,14 @@ func TestOutage(t *testing.T) {
 	}
 }
 
-// A proxy's 404 says nothing about a file. As ErrNotFound, it would make the gate mark intact files as damaged.
+// A 404 from a proxy does not mean that the blob is missing. If it were reported as ErrNotFound, the gate would flag intact files
+// as damaged.
 func TestProxysNotFoundIsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFakeGoogleStore(t, http.NotFound)
 		_, openErr := s.Open(t.Context(), storagetest.Name())
-		_, markErr := s.ReadMark(t.Context(), "owner")
-		for name, err := range map[string]error{"Open": openErr, "ReadMark": markErr, "Delete": s.Delete(t.Context(), storagetest.Name())} {
+		_, heartbeatErr := s.ReadMark(t.Context(), "owner")
+		for name, err := range map[string]error{"Open": openErr, "ReadMark": heartbeatErr, "Delete": s.Delete(t.Context(), storagetest.Name())} {
 			if !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, storage.ErrNotFound) {
 				t.Errorf("%s = %v, want ErrUnavailable", name, err)
 			}
@@ -206,8 +208,8 @@ func TestProxysNotFoundIsAnOutage(t *testing.T) {
 	})
 }
 
-// The bucket is in eu-west-3, which the server reveals only in a redirect. Without a configured region, Open adopts that
-// one. With a wrong region, it fails and names the right one.
+// The bucket is in eu-west-3, which the server reveals only in a redirect. If no region is configured, Open uses eu-west-3. If a
+// wrong region is configured, Open fails and names the correct one.
 func TestBucketInAnotherRegion(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")

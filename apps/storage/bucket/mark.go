@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	markPrefix = "dcann-gate-mark-" // no blob has such a name
+	markPrefix = "dcann-gate-mark-" // cannot collide with a blob name
 	maxMark    = 1 << 10
-	maxPruned  = 100 // versions in one call of PruneMark
+	maxPruned  = 100 // the most versions that one PruneHeartbeat call removes
 )
 
-// ReadMark implements storage.Marker.
+// ReadHeartbeat implements storage.HeartbeatStore.
 func (s *Store) ReadMark(ctx context.Context, owner string) (string, error) {
 	name := markPrefix + owner
 	body, _, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), minio.GetObjectOptions{})
@@ -28,13 +28,13 @@ func (s *Store) ReadMark(ctx context.Context, owner string) (string, error) {
 	return string(text), wrapError("read", name, err)
 }
 
-// WriteMark implements storage.Marker.
+// WriteHeartbeat implements storage.HeartbeatStore.
 func (s *Store) WriteMark(ctx context.Context, owner, text string) error {
 	return s.put(ctx, markPrefix+owner, strings.NewReader(text))
 }
 
-// PruneMark removes up to 100 old versions of a mark from a bucket with versioning, and stops at the first failure. It needs
-// the permissions ListBucketVersions and DeleteObjectVersion. Several gates may call it while they renew the mark.
+// PruneHeartbeat removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
+// It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write heartbeats.
 func (s *Store) PruneMark(ctx context.Context, owner string) (removed int, _ error) {
 	name := markPrefix + owner
 	key := path.Join(s.prefix, name)
@@ -45,7 +45,8 @@ func (s *Store) PruneMark(ctx context.Context, owner string) (removed int, _ err
 			return removed, wrapError("list the versions of", name, version.Err)
 		}
 
-		// While versioning is off or suspended, the id "null" passes to each new mark.
+		// While versioning is off or suspended, each new heartbeat takes over the version ID "null", so that version must not be
+		// deleted.
 		hasOwnID := version.VersionID != "" && version.VersionID != "null"
 		if version.Key != key || version.IsLatest || !hasOwnID {
 			continue

@@ -28,20 +28,20 @@ func TestPruneMarkInVersionedBucket(t *testing.T) {
 	allowed := openWithPolicy(t, endpoint, allowAll)
 	denied := openWithPolicy(t, endpoint, allowAll+","+keepVersions)
 
-	prune := func(owner string, want int, wantMark string) {
+	prune := func(owner string, want int, wantText string) {
 		t.Helper()
 		if removed, err := allowed.PruneMark(ctx, owner); err != nil || removed != want {
 			t.Fatalf("PruneMark(%s): got %d, %v; want %d", owner, removed, err, want)
 		}
-		if text, err := allowed.ReadMark(ctx, owner); err != nil || text != wantMark {
-			t.Fatalf("ReadMark(%s): got %q, %v; want %q", owner, text, err, wantMark)
+		if text, err := allowed.ReadMark(ctx, owner); err != nil || text != wantText {
+			t.Fatalf("ReadMark(%s): got %q, %v; want %q", owner, text, err, wantText)
 		}
 	}
 
 	must(t, allowed.WriteMark(ctx, "a", "unversioned"))
 	prune("a", 0, "unversioned")
 
-	// Credentials that cannot delete versions still renew the mark.
+	// Credentials that cannot delete versions can still write heartbeats.
 	must(t, allowed.client.EnableVersioning(ctx, "vault"))
 	for i := range maxPruned + 2 {
 		must(t, denied.WriteMark(ctx, "a", strconv.Itoa(i)))
@@ -53,13 +53,13 @@ func TestPruneMarkInVersionedBucket(t *testing.T) {
 		t.Fatalf("PruneMark without the permission: got %d, %v; want a refusal", removed, err)
 	}
 
-	// A backlog goes in steps, and another object's versions stay.
+	// A backlog of old versions is removed in batches of maxPruned. The versions of owner "ab" are left alone.
 	prune("a", maxPruned, "last")
 	prune("a", 2, "last")
 	prune("a", 0, "last")
 	prune("ab", 1, "last")
 
-	// A lifecycle rule for the mark alone does not end the warning about customers' files.
+	// A lifecycle rule that covers only the heartbeat does not silence the warning about customers' files.
 	rule := lifecycle.Rule{ID: "gate-mark", Status: "Enabled", RuleFilter: lifecycle.Filter{Prefix: "files/" + markPrefix}}
 	rule.NoncurrentVersionExpiration.NoncurrentDays = 1
 	must(t, allowed.client.SetBucketLifecycle(ctx, "vault", &lifecycle.Configuration{Rules: []lifecycle.Rule{rule}}))

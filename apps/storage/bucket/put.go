@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// A blob below this size is read into memory that is allocated just for it, and does not count towards partsInMemory.
-	// The number of such uploads needs no limit: each one's connection already takes about as much memory as its blob.
+	// A blob smaller than smallBlob gets a buffer of its own, and does not count towards partsInMemory. Such uploads need no
+	// concurrency limit, because the connection already uses about as much memory as the blob.
 	smallBlob = 32 << 10
-	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
+	// partSize limits a blob to 78 GiB, since S3 allows 10,000 parts.
 	partSize = 8 << 20
-	// This many uploads keep their current part in memory. Further uploads use a temporary file: if they waited for memory,
-	// a few slow clients could block everybody.
+	// partsInMemory is the number of concurrent uploads that buffer their current part in memory. Further uploads use a temporary
+	// file instead of waiting, so that a few slow clients cannot block all others.
 	partsInMemory = 8
 )
 
@@ -65,7 +65,7 @@ func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
 	return wrapError("write", name, s.client.Put(ctx, s.bucket, path.Join(s.prefix, name), first))
 }
 
-// putParts makes a multipart upload of p, and of each part that next returns, until one is empty.
+// putParts performs a multipart upload. It sends p, and then the parts that next returns, until a part is empty.
 func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func() (s3.Part, error)) (err error) {
 	upload, err := s.client.BeginUpload(ctx, s.bucket, path.Join(s.prefix, name))
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func(
 type buffer struct {
 	memory []byte
 	file   *os.File
-	chunk  []byte // for copying
+	chunk  []byte // scratch buffer for io.CopyBuffer
 }
 
 // takeBuffer returns a memory buffer if one is free, and otherwise a temporary file.
@@ -108,12 +108,12 @@ func (s *Store) takeBuffer() (*buffer, error) {
 		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
 			return nil, storage.MarkFull(err)
 		}
-		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing
+		_ = os.Remove(b.file.Name()) // unlinked at once, so that a killed gate leaves no file behind
 	}
 	return b, nil
 }
 
-// returnBuffer releases a buffer. sent says whether its upload succeeded.
+// returnBuffer releases a buffer. sent is true if the upload succeeded.
 func (s *Store) returnBuffer(b *buffer, sent bool) {
 	switch {
 	case b.file != nil:
@@ -125,7 +125,8 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 	}
 }
 
-// fill reads the next part, which is short or empty at the end of r. It can be read again until the next call.
+// fill reads the next part from r into the buffer. At the end of r, the part is short or empty. The part stays valid, and can be
+// reread, until the next call.
 func (b *buffer) fill(r io.Reader) (s3.Part, error) {
 	sum := md5.New()
 	memory := bytes.NewBuffer(b.memory)

@@ -31,17 +31,16 @@ const (
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
-	// The buffer sizes of fill. The start of a file is written with the small buffer, so that small files need little
-	// memory. The rest is written in large pieces, which Linux caches in large pages and later sends faster.
+	// The buffer sizes that fill uses. The start of a file is written with the small buffer, so that small files need little
+	// memory. The rest is written in large chunks, which Linux caches in large pages and later sends faster.
 	smallWrite, largeWrite = 64 << 10, 256 << 10
 
-	// reserve is how many bytes of the disk uploads must leave free; on a disk under 2 GiB, it is an eighth of the disk
-	// instead. The gate's database is often on the same disk. If uploads filled it, the gate could no longer record that
-	// a customer has revoked somebody's access.
+	// reserve is the disk space, in bytes, that uploads must leave free. On a disk under 2 GiB, an eighth of the disk is reserved
+	// instead. The gate's database is often on the same disk, and could not record revocations if uploads filled it.
 	reserve = 256 << 20
 )
 
-// Store is a storage.Blobs.
+// Store implements storage.Blobs on a local directory.
 type Store struct {
 	root    *os.Root
 	folders map[string]folder
@@ -51,7 +50,7 @@ type Store struct {
 // directory, because an os.Root does not expose its file descriptor.
 type folder struct {
 	*os.Root
-	file *os.File // gives openRegular the descriptor for openat(2)
+	file *os.File // provides the descriptor that openRegular passes to openat(2)
 }
 
 var errNotRegular = errors.New("the path is not a regular file")
@@ -93,7 +92,7 @@ func (s *Store) open(dir string) (err error) {
 		return err
 	}
 
-	// Mark a new directory with its format, and make its entry in the parent directory durable.
+	// In a new directory, write the format file, and sync the parent so that the directory itself is durable.
 	if fresh {
 		if err := s.write(context.Background(), "format", strings.NewReader(strconv.Itoa(format)+"\n")); err != nil {
 			return err
@@ -167,7 +166,7 @@ func (s *Store) removeLeftovers() error {
 	return nil
 }
 
-// ID implements storage.Local.
+// ID implements storage.LocalBlobs.
 func (s *Store) ID(ctx context.Context) (string, error) {
 	id, err := s.root.ReadFile("id")
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -222,7 +221,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 	return s.root.Rename(temp, target)
 }
 
-// fill copies r to f in steps, and checks ctx and the free space before each step.
+// fill copies r to f in chunks, and checks ctx and the free disk space before each chunk.
 func fill(ctx context.Context, f *os.File, r io.Reader) error {
 	w := bufio.NewWriterSize(struct{ io.Writer }{f}, smallWrite) // hides ReadFrom, which would bypass the buffer
 	for {
@@ -281,7 +280,8 @@ func (s *Store) Delete(_ context.Context, name string) error {
 	return nil
 }
 
-// ListFrom implements storage.Blobs. A position is a subdirectory, within which names have no order.
+// ListFrom implements storage.Blobs, using subdirectory names as positions. Within a subdirectory, blobs are listed in no
+// particular order.
 func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
 	start := max(0, strings.Index(alphabet, position))
 	for first := range strings.SplitSeq(alphabet[start:], "") {
@@ -318,7 +318,6 @@ func (s *Store) listFolder(ctx context.Context, first string, fn func(name strin
 	return ctx.Err()
 }
 
-// Close releases the directory.
 func (s *Store) Close() (err error) {
 	for _, folder := range s.folders {
 		err = errors.Join(err, folder.file.Close(), folder.Close())

@@ -45,7 +45,7 @@ func TestLinksAreNotFollowed(t *testing.T) {
 	must(t, os.WriteFile(outside, []byte("secret"), 0o600))
 	must(t, s.Put(t.Context(), other, strings.NewReader("secret")))
 
-	// A blob lies in the folder named by its first letter. Replace one by a symbolic link.
+	// A blob is stored in the subdirectory named after its first letter. Put a symbolic link where a blob would be.
 	for _, target := range []string{outside, other} {
 		must(t, os.Symlink(target, filepath.Join(dir, "a", link)))
 		if _, err := s.Open(t.Context(), link); err == nil {
@@ -61,7 +61,7 @@ func TestLinksAreNotFollowed(t *testing.T) {
 		}
 	}
 
-	// A store in which a whole folder is a link does not open.
+	// Open fails if one of the subdirectories is a symbolic link.
 	must(t, errors.Join(os.Remove(filepath.Join(dir, "b")), os.Symlink("a", filepath.Join(dir, "b"))))
 	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "not a link") {
 		t.Errorf("Open with a linked folder: got %v, want a refusal of the link", err)

@@ -24,7 +24,7 @@ func syncDir(d *os.File, err error) error {
 // openRegular opens a regular file in the folder, with a single path lookup. It calls openat directly, because os.Root would
 // follow a symbolic link to another blob, and every link must be rejected.
 func (d folder) openRegular(name string) (*os.File, error) {
-	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // opening a named pipe would block
+	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // without O_NONBLOCK, a named pipe would hang
 	fd := -1
 	err := error(unix.EINTR)
 	for err == unix.EINTR {

@@ -13,17 +13,18 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// credentials reads the password file and the authorities for each new connection, as libpq does. pgx reads them only when
-// it parses the URL.
+// credentials rereads the password file and the CA certificates for each new connection, as libpq does. pgx alone reads them only
+// once, when it parses the URL.
 type credentials struct {
 	url string
 
 	mu     sync.Mutex
-	last   *pgx.ConnConfig // the last that was usable
-	failed error           // why the files were unusable at the last connect
+	last   *pgx.ConnConfig // the last configuration that was parsed successfully
+	failed error           // why the files were unusable at the last connection attempt, or nil
 }
 
-// apply is pgxpool.Config.BeforeConnect. While a file is missing or half written, the earlier credentials are tried.
+// apply is the pgxpool.Config.BeforeConnect hook. While a file is missing or partly written, it falls back to the previous
+// credentials.
 func (c *credentials) apply(_ context.Context, config *pgx.ConnConfig) error {
 	parsed, err := parse(c.url)
 
@@ -41,7 +42,7 @@ func (c *credentials) apply(_ context.Context, config *pgx.ConnConfig) error {
 	return nil
 }
 
-// explain adds what is known about this machine's files to the error of a connect.
+// explain annotates a connection error with its likely local cause, such as an unreadable password file or a host name mismatch.
 func (c *credentials) explain(err error) error {
 	c.mu.Lock()
 	failed := c.failed
@@ -62,7 +63,7 @@ func (c *credentials) explain(err error) error {
 		return err
 	}
 
-	file, unreadable := os.Open(path) // pgx ignores this error
+	file, unreadable := os.Open(path) // pgx silently ignores an unreadable password file
 	if unreadable != nil {
 		return fmt.Errorf("%w: PGPASSFILE cannot be read: %v", err, unreadable)
 	}

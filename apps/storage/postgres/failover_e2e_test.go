@@ -25,13 +25,13 @@ func get(t *testing.T, s *Store, key string) error {
 	})
 }
 
-// relay is a TCP proxy. It stands for an address that moves from one server to another.
+// relay is a TCP proxy that simulates a virtual IP address, which moves from one server to another.
 type relay struct {
 	url string
 
 	mu    sync.Mutex
 	to    string
-	conns [][2]net.Conn // to the client and to the server
+	conns [][2]net.Conn // pairs of client-side and server-side connections
 }
 
 func newRelay(t *testing.T, url string) *relay {
@@ -54,7 +54,7 @@ func newRelay(t *testing.T, url string) *relay {
 				})
 
 				wg.Go(func() {
-					// After silence has closed the server's side, the client's side stays open.
+					// If relay.silence closed the server side, leave the client side open, so that the client notices nothing.
 					if _, err := io.Copy(in, out); !errors.Is(err, net.ErrClosed) {
 						in.Close()
 					}
@@ -85,7 +85,7 @@ func (r *relay) routeTo(t *testing.T, url string) {
 	r.to = u.Host
 }
 
-// silence cuts the open connections off from the server, without the client noticing.
+// silence closes the server side of all open connections, but leaves the client side open, so that they hang.
 func (r *relay) silence() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -103,15 +103,15 @@ func checkSilentConnections(t *testing.T, url string) {
 		func() error { return storagetest.Put(t.Context(), s, "k", "v") },
 		func() error { return get(t, s, "k") },
 	} {
-		// Both connections are open and idle afterwards.
+		// The nested Update opens both pool connections, and leaves them idle.
 		must(t, s.Update(t.Context(), func(storage.Tx) error { return storagetest.Put(t.Context(), s, "k", "v") }))
 		r.silence()
 		must(t, use())
 	}
 }
 
-// When a standby replaces the primary, the store finds it and reports a new epoch, both directly and through PgBouncer.
-// While no writable server exists, it returns ErrUnavailable.
+// When a standby replaces the primary, the store finds it and increases its generation, both directly and through PgBouncer.
+// While no writable server exists, the store returns ErrUnavailable.
 func TestFailover(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	address := newRelay(t, pair.Primary.URL())
@@ -145,7 +145,7 @@ func TestFailover(t *testing.T) {
 	pair.Lag(t)
 	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
 
-	// Check warns while commits would wait for the absent standby.
+	// Check warns if a synchronous standby is required but none is connected.
 	storagetest.Set(t, pair.Primary.URL(), "synchronous_standby_names", "*")
 	testkit.Until(t, func() error {
 		warnings, err := plain.Check(t.Context())
@@ -155,8 +155,8 @@ func TestFailover(t *testing.T) {
 		return nil
 	})
 
-	// The old primary is demoted, and keeps its connections.
-	epochs := map[*Store]uint64{direct: direct.Epoch(), pooled: pooled.Epoch()}
+	// Demote the old primary to read-only, without closing its connections.
+	generations := map[*Store]uint64{direct: direct.Epoch(), pooled: pooled.Epoch()}
 	storagetest.Set(t, pair.Primary.URL(), "default_transaction_read_only", "on")
 	unavailable("without a primary", direct)
 	pair.Promote(t)
@@ -167,8 +167,8 @@ func TestFailover(t *testing.T) {
 	pair.Primary.Crash()
 	testkit.Until(t, func() error { return get(t, pooled, "kept") })
 
-	// Both stores report a new epoch, which tells the gate to look for lost writes.
-	for s, before := range epochs {
+	// Both stores report a new generation, which tells the gate to check for lost writes.
+	for s, before := range generations {
 		if err := get(t, s, "lost"); !errors.Is(err, storage.ErrNotFound) {
 			t.Errorf("pooled=%t: Get of the lost row = %v, want ErrNotFound", s == pooled, err)
 		}

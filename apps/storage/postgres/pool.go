@@ -17,17 +17,18 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// Timeouts. A connection that does not answer in time counts as dead.
+// Timeouts. A connection that exceeds one is treated as dead.
 const (
-	responseTimeout  = 5 * time.Second  // for a connect, a read, and the start of a transaction
-	statementTimeout = 15 * time.Second // for a free connection, and for the statements of a transaction
-	// For a lock. It is longer than the 30 s after which the server ends a frozen gate's transaction, and frees its locks.
+	responseTimeout  = 5 * time.Second  // for connecting, a read in a View, and starting a transaction
+	statementTimeout = 15 * time.Second // for acquiring a pooled connection, and for each statement in a transaction
+	// lockTimeout limits the wait for an advisory lock. It exceeds the 30 s after which the server aborts a frozen gate's
+	// transaction and releases its locks.
 	lockTimeout = 40 * time.Second
 )
 
-// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is "standby" or
-// "read-only" at a server that may lack the latest revocation. Every read selects it, because a connection pooler can change
-// the server behind an open connection.
+// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It yields
+// "standby" or "read-only" on a server that may lack the latest revocation. Every read selects it, because a connection pooler
+// can switch servers behind an open connection.
 const serverIdentity = `case when pg_is_in_recovery() then 'standby'
 	when current_setting('default_transaction_read_only')::bool then 'read-only'
 	else extract(epoch from pg_postmaster_start_time())::text end`
@@ -43,7 +44,7 @@ type pool struct {
 	conns           *pgxpool.Pool
 	credentials     *credentials
 	responseTimeout time.Duration
-	epoch           atomic.Uint64 // rises whenever the server may have changed, so that the gate checks for lost writes
+	epoch           atomic.Uint64 // increases whenever the server may have changed: see storage.Reconnector
 	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
@@ -66,7 +67,7 @@ func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 		return err
 	}
 
-	// A server announces its process id at login. A pooler announces a made-up one, which differs from pg_backend_pid.
+	// A server sends its process ID at login. A pooler sends a fake ID, which differs from pg_backend_pid.
 	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) {
 		p.behindPooler.Store(true)
 	}
@@ -87,8 +88,8 @@ func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, er
 	return results[len(results)-1].Rows[0], nil
 }
 
-// observeServer takes a value of serverIdentity, and raises the epoch if the server has changed. It fails for a read-only
-// server.
+// observeServer records a value of serverIdentity, and increments p.generation if the server has changed. It returns an error for
+// a standby or a read-only server.
 func (p *pool) observeServer(server string) error {
 	switch server {
 	case "standby":
@@ -118,7 +119,7 @@ func (p *pool) arguments(args ...any) []any {
 // statement is a function that uses a connection. Its context has a timeout.
 type statement func(context.Context, *pgx.Conn) error
 
-// connection is a connection that is taken from the pool until release.
+// connection is a connection that is checked out of the pool. The caller must call release.
 type connection struct {
 	*pool
 	conn *pgxpool.Conn
@@ -151,7 +152,7 @@ func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connecti
 	}
 }
 
-// run runs a statement with a timeout. If the connection fails, it drops all connections, since they lead to the same
+// run runs a statement with a timeout. If the connection fails, run drops all pooled connections, since they lead to the same
 // server.
 func (c *connection) run(ctx context.Context, timeout time.Duration, do statement) error {
 	if c.lost != nil {
@@ -161,7 +162,7 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn := c.conn.Conn()
-	wasClosed := conn.IsClosed() // by an earlier statement whose caller cancelled it
+	wasClosed := conn.IsClosed() // pgx closes the connection if an earlier statement was cancelled
 	err := do(limited, conn)
 	if err == nil || ctx.Err() != nil || wasClosed {
 		return err
@@ -170,8 +171,8 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 		return err
 	}
 
-	// The server is lost. Take the connection out of the pool before closing it. Otherwise it would count against the pool's
-	// size while pgx tries to cancel the statement at the dead server.
+	// The server is gone. Remove the connection from the pool before closing it. Otherwise it would occupy a pool slot while pgx
+	// tries to cancel the statement on the dead server.
 	_ = c.conn.Hijack().Close(limited)
 	c.conns.Reset()
 	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
@@ -182,7 +183,7 @@ func (c *connection) release() { c.conn.Release() }
 
 // isOutage reports whether an error means that the server is gone, shutting down, or no longer the primary.
 func isOutage(err error) bool {
-	const connectionException, shutdown, readOnly = "08", "57P", "25006" // SQLSTATE codes and their prefixes
+	const connectionException, shutdown, readOnly = "08", "57P", "25006" // SQLSTATE prefixes and codes
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return strings.HasPrefix(e.Code, connectionException) || strings.HasPrefix(e.Code, shutdown) || e.Code == readOnly
 	}

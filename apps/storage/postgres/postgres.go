@@ -28,10 +28,10 @@ const (
 		select ` + serverIdentity
 	beginSnapshot = `begin isolation level repeatable read read only;
 		set local idle_in_transaction_session_timeout = 0;
-		select ` + serverIdentity  // the first query fixes what the transaction sees
+		select ` + serverIdentity  // the first query establishes the transaction's snapshot
 )
 
-// Store is a storage.Rows. Its errors wrap storage.ErrUnavailable while no primary answers.
+// Store implements storage.Rows on PostgreSQL. Its errors wrap storage.ErrUnavailable while no primary is reachable.
 type Store struct{ pool *pool }
 
 // Open connects to a libpq URL, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The URL may
@@ -85,7 +85,7 @@ func prepare(s *session) error {
 	return nil
 }
 
-// View runs each read as a statement of its own.
+// View runs fn without a transaction: each read is a separate statement.
 func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	return fn(&session{ctx: ctx, pool: s.pool})
 }
@@ -101,7 +101,7 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 	return s.transact(ctx, beginSnapshot, func(s *session) error { return fn(s) })
 }
 
-// transact runs fn in a transaction that the SQL script begin starts, and commits it if fn succeeds.
+// transact starts a transaction with the SQL script in begin, runs fn, and commits if fn succeeds.
 func (s *Store) transact(ctx context.Context, begin string, fn func(*session) error) error {
 	c, err := s.pool.acquire(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		row, err := lastRow(ctx, conn.PgConn(), begin)
@@ -113,7 +113,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	if err != nil {
 		return wrapError("begin a transaction", err)
 	}
-	defer c.release() // closes a connection whose transaction is still open, which rolls back too
+	defer c.release() // if the transaction is still open, this closes the connection, which rolls it back
 
 	tx := &session{ctx, s.pool, c}
 	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
@@ -133,13 +133,14 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	return wrapError("commit", err)
 }
 
-// Epoch implements storage.Reconnector.
+// Generation implements storage.Reconnector.
 func (s *Store) Epoch() uint64 { return s.pool.epoch.Load() }
 
-// Check implements storage.Checker. It warns if the server has standbys, but commits do not wait for any of them, and if
-// commits wait for a standby, but none is connected.
+// Check implements storage.Checker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
+// is connected.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
-	// Any user may read these columns. The test of datid excludes logical subscribers, which are connected to a database.
+	// Any database user may read these columns. The condition on datid excludes logical replication subscribers, which are
+	// connected to a database.
 	const query = `select case
 		when current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'local' then
 			case when exists (select from pg_stat_replication) then '' else 'waiting' end
@@ -168,7 +169,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// wrapError adds what was being done to an error, and storage.ErrFull if the server's disk is full.
+// wrapError prefixes err with the operation that failed, and also wraps storage.ErrFull if the server's disk is full.
 func wrapError(doing string, err error) error {
 	if err == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// The page sizes of a Scan. They start small, since many scans need only a few rows.
+// The number of rows that Scan fetches per query. It starts small, since many scans need only a few rows.
 const firstPage, largestPage = 16, 1024
 
 // session implements storage.Reader and storage.Tx for one call of View, Update or Snapshot. It stores that call's context.
@@ -90,7 +90,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 
 // Scan reads each page completely before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	from := []byte(max(prefix, after+"\x00")) // a zero byte gives the smallest key that is greater than after
+	from := []byte(max(prefix, after+"\x00")) // appending a zero byte yields the smallest key greater than after
 	end := endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)

@@ -72,7 +72,7 @@ func applyKeepalives(c *pgconn.Config) error {
 		}
 	}
 
-	// The negative KeepAlive turns Go's default probes off, so that only KeepAliveConfig counts.
+	// The negative KeepAlive turns Go's default probes off, so that only KeepAliveConfig applies.
 	c.DialFunc = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
 		Enable:   values["keepalives"] != 0,
 		Idle:     time.Duration(values["keepalives_idle"]) * time.Second,
@@ -129,14 +129,15 @@ func applyTLSVersions(c *pgconn.Config) error {
 	return nil
 }
 
-// applyRest ignores the parameters that make no difference to the store. It rejects those that ask for a protection which
-// the store cannot give.
+// applyRest handles the remaining libpq parameters that pgx does not support. It ignores those that have no effect on the store,
+// and rejects those that request a security feature which the store lacks.
 func applyRest(c *pgconn.Config) error {
 	if name := takeParam(c, "fallback_application_name"); name != "" {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
 
-	// These do not matter: each statement has a timeout, only one host is the primary, and the rows are bytes.
+	// These parameters are safe to ignore: each statement has its own timeout, only one host is the primary, and rows are raw
+	// bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
 		takeParam(c, name)
 	}

@@ -26,7 +26,7 @@ func TestUnescapedPasswordStaysSecret(t *testing.T) {
 		shown := ""
 		if err != nil {
 			shown = err.Error()
-		} else { // a failed connect names these
+		} else { // a connection error would include these fields
 			shown = config.ConnConfig.Host + config.ConnConfig.User + config.ConnConfig.Database
 		}
 		if strings.Contains(shown, "hunter2") {
@@ -35,8 +35,8 @@ func TestUnescapedPasswordStaysSecret(t *testing.T) {
 	}
 }
 
-// parse applies the connection parameters of libpq, PostgreSQL's C client, or refuses them by name. hostaddr needs one
-// address for each host.
+// parse either applies the connection parameters of libpq, PostgreSQL's C client, or rejects them with an error that names the
+// parameter. hostaddr needs one address for each host.
 func TestParametersOfLibpq(t *testing.T) {
 	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
 	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")
@@ -60,7 +60,7 @@ func TestParametersOfLibpq(t *testing.T) {
 	}
 }
 
-// Each new connection reads the certificate file again. If that fails, it uses the last good content.
+// Each new connection rereads the root certificate file. If that fails, the last valid certificates are used.
 func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "root.crt")
 	c := &credentials{url: "host=db.example sslmode=verify-full sslrootcert=" + file, last: new(pgx.ConnConfig)}

@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// Name returns a new name for a blob.
+// NewBlobName returns a random, valid blob name.
 func Name() string { return strings.ToLower(rand.Text())[:26] }
 
-// Blobs tests the contract of storage.Blobs. part is the number of bytes that the store writes at once.
+// RunBlobsContract runs the conformance tests for storage.Blobs. part is the number of bytes that the store writes at once.
 func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	content := make([]byte, 2*part+3)
 	rand.Read(content)
@@ -28,7 +28,8 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	})
 
 	t.Run("a failed upload leaves nothing", func(t *testing.T) {
-		// A request's body that is cut off ends in ErrUnexpectedEOF, which io.ReadFull also gives for a short end.
+		// A truncated request body ends with ErrUnexpectedEOF. io.ReadFull returns the same error for a short final read, so a
+		// store could mistake it for a normal end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
 			for _, size := range []int{0, 1000, part + 1000} {
 				name := Name()

@@ -8,8 +8,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// LimitCredentials puts temporary credentials of the test's MinIO server into the environment. statements are those of an IAM
-// policy, with commas between them.
+// LimitCredentials gets temporary credentials from the test's MinIO server, and sets them in the environment. statements is a
+// comma-separated list of IAM policy statements that restricts them.
 func LimitCredentials(t testing.TB, endpoint, statements string) {
 	t.Helper()
 	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// SmallDisk returns a directory on a file system of 16 MiB. Only the calling goroutine sees that file system, by
-// way of a mount namespace that ends with it.
+// SmallDisk returns a directory on a 16 MiB tmpfs. Only the calling goroutine can see that file system, because it is mounted in
+// a private mount namespace of the goroutine's thread.
 func SmallDisk(t testing.TB) string {
 	t.Helper()
 	testkit.NeedRoot(t)
 	dir := t.TempDir()
-	runtime.LockOSThread() // never unlocked, so that the thread is not used again
+	runtime.LockOSThread() // never unlocked, so that no other goroutine reuses this thread
 	Must(t, syscall.Unshare(syscall.CLONE_NEWNS))
 	Must(t, syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""))
 	Must(t, syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=16m"))

@@ -10,16 +10,17 @@ import (
 	"testing"
 )
 
-// Proxy stands before an S3 server, and adds the faults of other services. It is safe for concurrent use.
+// Proxy is a reverse proxy in front of an S3 server. It injects faults, to imitate other S3 services. It is safe for concurrent
+// use.
 type Proxy struct {
 	URL   string
 	fault atomic.Pointer[Fault]
 }
 
-// Fault answers a request. It may pass the request on to the server, which is next.
+// Fault handles a request in place of the S3 server. It may call next to forward the request to the server.
 type Fault func(w http.ResponseWriter, r *http.Request, next http.Handler)
 
-// NewProxy starts a proxy without a fault.
+// NewProxy starts a proxy for the S3 server at endpoint, initially without a fault.
 func NewProxy(t testing.TB, endpoint string) *Proxy {
 	target, err := url.Parse(endpoint)
 	Must(t, err)
@@ -42,10 +43,10 @@ func NewProxy(t testing.TB, endpoint string) *Proxy {
 // Inject replaces the proxy's fault.
 func (p *Proxy) Inject(fault Fault) { p.fault.Store(&fault) }
 
-// Heal removes the proxy's fault.
+// ClearFault makes the proxy forward all requests unchanged again.
 func (p *Proxy) Heal() { p.fault.Store(nil) }
 
-// Refuse answers with an error of S3.
+// WriteS3Error writes an error response in S3's XML format.
 func Refuse(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the result creates an
-// empty database and returns its URL.
+// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the returned function creates an empty
+// database and returns its URL.
 func Postgres(t testing.TB) (database func(testing.TB) string) {
 	t.Helper()
 	s := newPrimary(t)
@@ -31,10 +31,10 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 	}
 }
 
-// CopyDatabase fills an empty database from another, with pg_dump and psql. Both are given by their URLs.
+// CopyDatabase copies the database at the URL from into the empty database at the URL to, with pg_dump and psql.
 func CopyDatabase(t testing.TB, from, to string) {
 	t.Helper()
-	client := newServer(t) // never started
+	client := newServer(t) // never started; used only to run the client programs
 	client.run(t, "pg_dump", "--no-sync", "--file", "dump", from)
 	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", to)
 }
@@ -45,10 +45,10 @@ type Server struct {
 	process             *proc.Process
 }
 
-// URL is that of the database "postgres".
+// URL returns the connection URL of the server's default database, "postgres".
 func (s *Server) URL() string { return postgresURL("postgres", s.port) }
 
-// Crash ends the server without a checkpoint, and without waiting for a standby.
+// Crash stops the server immediately, without a checkpoint and without waiting for a standby.
 func (s *Server) Crash() { s.process.Stop(syscall.SIGQUIT) }
 
 func postgresURL(database string, ports ...string) string {
@@ -91,11 +91,11 @@ func (s *Server) run(t testing.TB, name string, args ...string) {
 func (s *Server) start(t testing.TB) {
 	t.Helper()
 	cmd := s.command(t, "postgres", "-D", "data", "-h", "127.0.0.1", "-p", s.port, "-k", "", "-c", "shared_buffers=16MB",
-		"-c", "fsync=off") // no test cuts the power
+		"-c", "fsync=off") // safe, since no test simulates a power failure
 	s.process = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return SQL(ctx, s.URL(), "select 1") })
 }
 
-// Pair is a primary with an asynchronous standby.
+// Pair is a PostgreSQL primary with an asynchronous standby.
 type Pair struct {
 	Primary, Standby *Server
 	// URL names both servers, so a client finds whichever is the primary.
@@ -104,7 +104,7 @@ type Pair struct {
 	failedOver bool
 }
 
-// PostgresPair starts a pair for the rest of the test.
+// PostgresPair starts a primary and a standby for the rest of the test.
 func PostgresPair(t testing.TB) *Pair {
 	t.Helper()
 	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
@@ -120,7 +120,7 @@ func (p *Pair) startStandby(t testing.TB) {
 	p.CatchUp(t)
 }
 
-// Rejoin makes the old primary a standby of the new one, if there was a failover.
+// Rejoin rebuilds the old primary as a standby of the new primary. It does nothing unless Failover was called.
 func (p *Pair) Rejoin(t testing.TB) {
 	t.Helper()
 	if !p.failedOver {
@@ -131,7 +131,8 @@ func (p *Pair) Rejoin(t testing.TB) {
 	p.startStandby(t)
 }
 
-// CatchUp waits until the standby has all that the primary has committed. It cannot follow Lag.
+// WaitForStandby waits until the standby has replayed everything that the primary has committed. Do not call it after
+// StopReplication.
 func (p *Pair) CatchUp(t testing.TB) {
 	t.Helper()
 	var position string
@@ -140,7 +141,7 @@ func (p *Pair) CatchUp(t testing.TB) {
 	Await(t, p.Standby.URL(), "pg_last_wal_replay_lsn() >= '"+position+"'")
 }
 
-// Lag lets the standby catch up, and then cuts it off. It never gets what the primary commits afterwards.
+// StopReplication waits for the standby to catch up, and then disconnects it, so that it misses all later commits.
 func (p *Pair) Lag(t testing.TB) {
 	t.Helper()
 	p.CatchUp(t)
@@ -148,7 +149,7 @@ func (p *Pair) Lag(t testing.TB) {
 	Await(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
 }
 
-// Promote makes the standby a primary. The old primary runs on, unless it has crashed.
+// Promote promotes the standby to a primary. It does not stop the old primary.
 func (p *Pair) Promote(t testing.TB) {
 	t.Helper()
 	Must(t, SQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
@@ -163,7 +164,7 @@ func (p *Pair) Failover(t testing.TB) {
 	p.failedOver = true
 }
 
-// PgBouncer starts that pooler in transaction mode before a database, and returns the URL that leads through it.
+// PgBouncer starts PgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
 func PgBouncer(t testing.TB, database string) (url string) {
 	t.Helper()
 	server, err := pgx.ParseConfig(database)
@@ -193,7 +194,7 @@ server_login_retry = 0
 	return url
 }
 
-// Set changes a setting of a running server.
+// SetParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.
 func Set(t testing.TB, url, name, value string) {
 	t.Helper()
 	Must(t, SQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
@@ -201,7 +202,7 @@ func Set(t testing.TB, url, name, value string) {
 	Await(t, url, "current_setting('"+name+"') = '"+value+"'")
 }
 
-// Await waits until a condition in SQL is true.
+// AwaitSQLCondition polls a PostgreSQL server until the SQL expression condition is true.
 func Await(t testing.TB, url, condition string) {
 	t.Helper()
 	Must(t, testkit.Poll(t.Context(), testkit.Patience, func() error {
@@ -221,7 +222,7 @@ func query(ctx context.Context, url, sql string, result any) error {
 	return errors.Join(conn.QueryRow(ctx, sql, pgx.QueryExecModeExec).Scan(result), conn.Close(ctx))
 }
 
-// SQL runs statements on a connection of their own.
+// ExecSQL runs SQL statements on a new connection.
 func SQL(ctx context.Context, url, sql string) error {
 	conn, err := pgx.Connect(ctx, url)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// start runs a server until the test ends, and returns once ready succeeds. The server then gets the signal stop, so
-// that it can end its workers and free what they share.
+// start runs a server until the test ends, and returns once ready succeeds. At cleanup it sends the signal stop, which lets the
+// server stop its workers and free their shared resources.
 func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) *proc.Process {
 	t.Helper()
 	p := proc.Start(t, cmd)
@@ -27,7 +27,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	return p
 }
 
-// answers is a test for start: the server gives any answer to a request.
+// answers returns a readiness check for start. The check succeeds on any HTTP response, whatever its status.
 func answers(method, url string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, method, url, nil)
@@ -42,7 +42,7 @@ func answers(method, url string) func(context.Context) error {
 	}
 }
 
-// sharedDir is for a server that runs as another user, who cannot enter t.TempDir.
+// sharedDir returns a temporary directory for a server that runs as another user, who cannot enter t.TempDir.
 func sharedDir(t testing.TB) string {
 	dir, err := os.MkdirTemp("", "dcann-server")
 	Must(t, err)

@@ -1,4 +1,5 @@
-// Package storagetest has the contract that every store of a gate must pass. With the tag e2e, it also starts real servers.
+// Package storagetest provides the conformance tests that every gate store must pass. With the build tag e2e, it can also start
+// real PostgreSQL, S3, Solid and WebDAV servers.
 package storagetest
 
 import (
@@ -16,8 +17,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// Rows tests the contract of storage.Rows. open returns an empty store as two gates see it; a store for one gate
-// is returned twice.
+// RunRowsContract runs the conformance tests for storage.Rows. open returns two handles to one empty store, as two gates would
+// have. If the store cannot be shared, open returns the same handle twice.
 func Rows(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
 	for name, test := range map[string]func(*testing.T, storage.Rows, storage.Rows){
 		"agrees with a map": agreesWithMap, "limits": limits, "long scan": longScan, "lock": lock,
@@ -55,7 +56,7 @@ func Get(ctx context.Context, rows storage.Rows, key string) (value string, err 
 	return value, err
 }
 
-// randomKey has few and awkward bytes, so that keys are often prefixes of each other.
+// randomKey returns a short key from an alphabet of four special bytes, so that keys are often prefixes of each other.
 func randomKey(rng *rand.Rand, least int) string {
 	key := make([]byte, least+rng.IntN(3))
 	for i := range key {
@@ -190,7 +191,8 @@ func longScan(t *testing.T, a, b storage.Rows) {
 	Must(t, b.Update(t.Context(), func(tx storage.Tx) error { return scan(tx) }))
 }
 
-// lock counts from many goroutines at both gates, while every third Update fails after it has written.
+// lock checks that Tx.Lock serialises Updates. Many goroutines increment one counter through both handles, and every third Update
+// fails after it has written.
 func lock(t *testing.T, a, b storage.Rows) {
 	Must(t, Put(t.Context(), a, "n", "0"))
 	var wg sync.WaitGroup
@@ -218,7 +220,7 @@ func lock(t *testing.T, a, b storage.Rows) {
 }
 
 func increment(tx storage.Tx) error {
-	_, _ = tx.Get("n") // a read before the lock must not fix what later reads see
+	_, _ = tx.Get("n") // a read before Lock must not pin a snapshot for the later reads
 	if err := errors.Join(tx.Lock("n\x00\xff"), tx.Lock("n\x00\xff")); err != nil {
 		return err
 	}
@@ -247,7 +249,7 @@ func survivesPanic(t *testing.T, a, b storage.Rows) {
 	}
 }
 
-// snapshot lets the store grow by megabytes while a Snapshot is open.
+// snapshot checks that a Snapshot neither sees nor blocks concurrent writes, even if they grow the store by megabytes.
 func snapshot(t *testing.T, a, b storage.Rows) {
 	Must(t, Put(t.Context(), a, "k", "before"))
 	Must(t, a.Snapshot(t.Context(), func(r storage.Reader) error {

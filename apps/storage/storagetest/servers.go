@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Password is that of the PostgreSQL user, and the secret key of the S3 server.
+// Password is the PostgreSQL user's password, and the S3 server's secret key.
 const Password = "only-for-this-test"
 
 // S3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
@@ -46,14 +46,14 @@ func S3(t testing.TB) (endpoint string) {
 	}
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
-		// SeaweedFS makes these sockets whatever TMPDIR says, and leaves them when it is killed.
+		// SeaweedFS creates these sockets in /tmp regardless of TMPDIR, and leaves them behind when it is killed.
 		t.Cleanup(func() { _ = os.Remove("/tmp/seaweedfs-" + part + "-grpc-" + ports[2*i+1] + ".sock") })
 	}
 
 	return startS3(t, cmd, "127.0.0.1:"+ports[0])
 }
 
-// MinIO is like S3, with a MinIO server.
+// MinIO is like S3, but starts a MinIO server.
 func MinIO(t testing.TB) (endpoint string) {
 	t.Helper()
 	host := "127.0.0.1:" + testkit.Port(t)
@@ -85,8 +85,8 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 	return "http://" + host
 }
 
-// Solid starts the Community Solid Server on loopback for the rest of the test, and returns the URL of its root,
-// where anybody may write. It keeps its files in a directory.
+// Solid starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns the URL of
+// the root container, which anybody may write to.
 func Solid(t testing.TB) (base string) {
 	t.Helper()
 	const program = "apps/storage/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
@@ -96,7 +96,8 @@ func Solid(t testing.TB) (base string) {
 		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in apps/storage/storagetest/solid", err)
 	}
 
-	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
+	// The server cannot be told to bind only to loopback. So it listens on a Unix socket, and forward proxies a loopback port to
+	// that socket.
 	socket := filepath.Join(sharedDir(t), "s")
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	Must(t, err)
@@ -107,12 +108,12 @@ func Solid(t testing.TB) (base string) {
 		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
 	proc.Start(t, cmd)
-	// On a busy machine, its start takes longer than Await waits.
+	// On a busy machine, the server needs longer to start than the timeout of Process.Await allows.
 	testkit.Within(t, 4*testkit.Patience, func() error { return answers(http.MethodHead, base)(t.Context()) })
 	return base
 }
 
-// forward passes the connections of front on to a Unix socket. Each ends when either side closes it.
+// forward proxies each connection that front accepts to a Unix socket, until either side closes it.
 func forward(t testing.TB, front net.Listener, socket string) {
 	var wg sync.WaitGroup
 	t.Cleanup(func() {

@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// dropRoot lets cmd run as the user nobody, who gets its directory, if the test runs as root. PostgreSQL refuses root.
+// dropRoot makes cmd run as the user nobody if the test runs as root, because PostgreSQL refuses to run as root. It also makes
+// that user the owner of cmd.Dir.
 func dropRoot(cmd *exec.Cmd) error {
 	if os.Geteuid() != 0 {
 		return nil

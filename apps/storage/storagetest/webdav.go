@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Each function in this file starts a WebDAV server on loopback for the rest of the test, as Debian packages it.
-// It returns the URL of an empty root, where anybody may write.
+// Each exported function in this file starts a WebDAV server from a Debian package, on loopback, for the rest of the test. It
+// returns the URL of an empty root collection, which anybody may write to.
 
-// Nginx starts nginx with its two modules for WebDAV.
+// NginxWebDAV starts nginx with its dav and dav_ext modules.
 func Nginx(t testing.TB) (base string) {
 	t.Helper()
 	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
@@ -28,7 +28,7 @@ func Nginx(t testing.TB) (base string) {
 	return d.nginx("load_module "+module+";", "root DIR/files; dav_methods PUT DELETE MKCOL MOVE; dav_ext_methods PROPFIND OPTIONS;")
 }
 
-// Apache starts Apache with mod_dav. It labels .gz files as encoded.
+// ApacheWebDAV starts Apache with mod_dav. It serves .gz files with the header Content-Encoding: gzip.
 func Apache(t testing.TB) (base string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
@@ -53,7 +53,7 @@ func Apache(t testing.TB) (base string) {
 	return d.serve("apache2", "-d", d.dir, "-f", d.file("apache.conf", config), "-DFOREGROUND")
 }
 
-// Sabre starts sabre/dav under PHP-FPM, behind an nginx that passes each body on as it comes.
+// SabreWebDAV starts sabre/dav under PHP-FPM, behind an nginx that does not buffer request bodies.
 func Sabre(t testing.TB) (base string) {
 	t.Helper()
 	const library = "/usr/share/php/Sabre/autoload.php"
@@ -75,7 +75,7 @@ func Sabre(t testing.TB) (base string) {
 		_, err := os.Stat(filepath.Join(d.dir, "fpm.sock"))
 		return err
 	})
-	cancel, err := proc.AtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM leaves its process group
+	cancel, err := proc.AtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM escapes its process group, so kill it explicitly
 	Must(t, err)
 	t.Cleanup(cancel)
 
@@ -83,7 +83,7 @@ func Sabre(t testing.TB) (base string) {
 		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
 }
 
-// Rclone starts rclone serve webdav. It does not tell upper from lower case, as on macOS and Windows.
+// RcloneWebDAV starts rclone serve webdav with case-insensitive file names, as on macOS and Windows.
 func Rclone(t testing.TB) (base string) {
 	t.Helper()
 	d := newDAV(t)
@@ -91,7 +91,7 @@ func Rclone(t testing.TB) (base string) {
 		"--vfs-case-insensitive")
 }
 
-// dav is a server's directory and address.
+// dav holds the working directory and the listen address of a WebDAV test server.
 type dav struct {
 	t            testing.TB
 	dir, address string

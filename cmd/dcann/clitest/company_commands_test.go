@@ -28,10 +28,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// These tests cover packages below internal. They are here because linking a test binary for each would take longer than
-// running them. expect takes an exit code and parts of the output; a leading "!" marks a part that must be absent.
+// These tests cover packages under cmd/dcann/internal. They are here because linking a test binary for each package would take
+// longer than running them. expect takes an exit code and substrings of the output; a leading "!" means that the substring must
+// be absent.
 
-// parseAskFlags returns what a company asks for with these flags.
+// parseAskFlags returns the grant.Ask that these flags, given as name=value, describe.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	ask := companycmd.AddAsk(f)
@@ -59,7 +60,7 @@ func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
-		// The warning comes before the key is read.
+		// The empty key file makes the command fail, but only after it has printed the currency warning.
 		runAt(t, "", "request", "--key", privateFile(t, ""), "--redirect-uri", "https://shop.example/", "--link", "mobile",
 			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).expect(program.ExitUsage, "empty", want)
 	}
@@ -133,7 +134,8 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 	}
 }
 
-// An unknown member is reported as a typo in version 1 of the format. In a later version it calls for an upgrade.
+// An unknown JSON member in a coalition's questions file is reported as a typo if the file has format version 1. If it has a
+// later version, the error suggests an upgrade.
 func TestMistypedQuestions(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -144,7 +146,7 @@ func TestMistypedQuestions(t *testing.T) {
 	}
 }
 
-// runAgainstCoalition runs a command at an operator's socket that gives this answer.
+// runAgainstCoalition runs a dcann coalition subcommand against a fake admin socket, which always responds with answer.
 func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")

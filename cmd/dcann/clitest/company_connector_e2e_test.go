@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.
+// TestConnectorMovesToPostgres restores a connector's backup into PostgreSQL, and runs two connectors on that database.
 func TestConnectorMovesToPostgres(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
@@ -23,7 +23,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
 	config := " --config " + f.file("c/connector.yaml") + " "
 
-	// start runs a new connector, and returns the public keys of its ID tokens.
+	// start runs a new connector, and returns its JWK Set, the public keys that verify its ID tokens.
 	start := func(name, flags string) (keys string, stop func()) {
 		address := testkit.Address(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+

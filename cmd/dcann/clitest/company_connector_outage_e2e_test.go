@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// This test is in the second tier because a virtual hour of three servers takes over ten seconds.
+// This test needs the e2e build tag, because simulating an hour with three servers takes over ten seconds.
 func TestConnectorReadsForAnHourWithoutItsRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newOutageFixture(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// startLogin returns the status of the connector's login page, and where it sends the browser instead.
+// startLogin requests the connector's login page, and returns the response's status and Location header.
 func (c *runningConnector) startLogin() (status int, location string) {
 	query := url.Values{"client_id": {"app"}, "redirect_uri": {connectorCallback}, "response_type": {"code"},
 		"scope": {"openid"}, "state": {"state"}, "nonce": {"nonce"}}
@@ -26,7 +26,7 @@ func TestConnectorReadsButSignsNobodyInWithoutItsRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newOutageFixture(t)
 		f.down.Store(true)
-		time.Sleep(6 * time.Minute) // longer than a token lasts, and than a proof counts as recent
+		time.Sleep(6 * time.Minute) // long enough for access tokens to expire, and for cached proofs to become stale
 
 		f.check(f.read())
 		if status, location := f.startLogin(); !strings.Contains(location, "error=temporarily_unavailable") {

@@ -40,7 +40,7 @@ func TestConnectorInit(t *testing.T) {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
 
-		// The first run registers the company. A repeat changes nothing.
+		// The first run registers the company. Running the command again changes nothing.
 		expectOutput(t, env, first, program.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
 			`^   use ServiceProvision:EmailAddress\+Name$`,
 			`^   https://shop.example/.well-known/dcann-notices$`)
@@ -70,7 +70,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", program.ExitOK, "has accredited")
 		expectOutput(t, env, other+f.file("e")+" --url https://other.example", program.ExitUsage, "not on the company's domain")
 
-		// Each row replaces a text in the generated file. config check must then print the complaint.
+		// Each case makes one replacement in the generated config file. config check must then report the given error.
 		for _, c := range []struct{ old, new, complaint string }{
 			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
 			{"  profile: {}", "  profile: {}\n  profile: {}", "appears twice"},

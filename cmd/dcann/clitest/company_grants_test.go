@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The test follows one grant from the company's side: request, read, append, follow a move, and give up. addHolder stores
-// "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of dcann fetch.
+// The test follows one grant from the company's side: it requests the grant, reads, appends, follows a move to another vault, and
+// gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of
+// dcann fetch.
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -30,7 +31,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		order := shop.file("order.json")
 		writeText(t, order, "hat")
 
-		// The shop gets a grant only from an approval of the same request.
+		// dcann fetch grant succeeds only if the wallet's response approves this very request.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
 		shop.expectExit(program.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
@@ -75,13 +76,13 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		// After a move, the shop follows the grant to its successor at the new vault.
 		alice.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
-		first.intercept(badGateway) // the file has the successor now
+		first.intercept(badGateway) // the old vault is not needed: the grant file now holds the successor
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		if kept, _ := os.ReadFile(file); !bytes.HasPrefix(kept, []byte(text+"\n")) {
 			t.Errorf("the grant file has %s: expected it to begin with the first grant", kept)
 		}
 
-		// The vault is down, and then stalls within a download.
+		// First the vault is down, and then it stalls in the middle of a download.
 		second.intercept(badGateway)
 		shop.expectExit(program.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
 		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -94,7 +95,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			_ = http.NewResponseController(w).Flush()
 			<-r.Context().Done()
 		})
-		// On a busy machine an earlier step may run out of time, with the same exit code.
+		// The error text is not checked: on a busy machine, an earlier step may time out, with the same exit code.
 		shop.expectExit(program.ExitUnavailable, "", d.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
 		second.intercept(nil) // back to normal service
 
@@ -139,7 +140,8 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 		shop.expectExit(program.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
 		shop.expectExit(program.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
 
-		// An answer without its query, an empty grant file and a request in place of a grant are refused.
+		// The commands reject a wallet response URL without a query, an empty grant file, and a grant file that contains a
+		// request.
 		link := shop.mustRun(d.requestArgs()...)
 		shop.expectExit(program.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
@@ -149,7 +151,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	})
 }
 
-// Each command must refuse a vault on loopback. The map says whether its error must suggest --allow-private.
+// Each command must refuse to connect to a vault on loopback. The map's value is true if the error must suggest --allow-private.
 func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))

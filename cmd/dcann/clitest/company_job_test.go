@@ -36,7 +36,8 @@ func TestUnusableHomeStopsNoLookup(t *testing.T) {
 		lookUp := "resolve --trust " + trust + " --registry " + p.registryProxy.URL + " " + id
 		expectOutput(t, []string{"HOME=" + trust}, lookUp, program.ExitOK, "proved") // not even root can write below a file
 
-		// A cache that exists guards against rollbacks, so it is never passed over.
+		// If a cache exists but is unusable, the lookup fails instead of bypassing it, because the cache protects against
+		// rollbacks.
 		home := t.TempDir()
 		expectOutput(t, []string{"XDG_DATA_HOME=" + home}, lookUp, program.ExitOK, "proved")
 		rogue.Must(0, os.RemoveAll(home+"/dcann/wallet/resolver"))
@@ -55,7 +56,7 @@ func TestProveVerifiesWithTypedTrust(t *testing.T) {
 			t.Errorf("a proof that fails the check is printed: %.80s", r.stdout)
 		}
 
-		// Without --registry, the file says where to ask.
+		// Without --registry, the registry's URL comes from the trust file.
 		withURL := strings.Builder{}
 		for line := range strings.Lines(textOf(trust)) {
 			if words := strings.Fields(line); len(words) > 1 && words[0] == "log" {
@@ -65,7 +66,7 @@ func TestProveVerifiesWithTypedTrust(t *testing.T) {
 		}
 		expectOutput(t, nil, "prove --trust "+p.writeFile("url.txt", withURL.String())+" "+id, program.ExitOK, id)
 
-		// The variable may be meant for other commands.
+		// prove ignores DCANN_TRUST, which may have been set for other commands.
 		p.env = []string{"DCANN_TRUST=" + foreign}
 		p.runLine("prove %s", id)
 	})

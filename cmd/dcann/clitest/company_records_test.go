@@ -16,7 +16,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		const tea = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 			`"priceCurrency":"EUR"}`
 
-		// The vault starts with one record of February, and one line that is not a record.
+		// The vault starts with one record from February, and one line that is not a record.
 		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
 
 		// The shop gets a grant to read and append purchases.
@@ -32,7 +32,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		shop.expectExit(program.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		writeText(t, orders, "\ufeff"+tea+"\r\n")
 
-		// Appending the record of March twice makes a duplicate.
+		// Append the March record twice, to create a duplicate.
 		for range 2 {
 			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
@@ -52,7 +52,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		shop.expectExit(program.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
 		shop.expectExit(program.ExitRefused, "outside-grant", d.fetchArgs("records", file, "viewing")...)
 
-		// Alice grants fewer months than the shop has asked for.
+		// Alice grants fewer months than the shop requested.
 		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
 		alice.expectExit(program.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
 		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A busy registry whose witnesses are far away always needs some seconds to publish its newest changes.
+// A busy registry with distant witnesses always takes a few seconds to publish its newest changes.
 func TestResolveWaitsForSlowPublication(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -51,7 +51,8 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 	})
 }
 
-// Each write comes right after a checkpoint, so the next one is a second away.
+// Each write happens right after a checkpoint, so it stays unpublished for a second. resolve and prove must not wait for that
+// unless the write changed the record that they look up.
 func TestResolveWaitsOnlyForChangesOfItsRecord(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

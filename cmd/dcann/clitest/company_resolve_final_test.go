@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// A longer recovery window also applies to earlier changes, so the registry undoes a change that was final before.
+// Extending the recovery window also affects earlier changes, so a change that was final can be undone again.
 func TestChangeIsFinalByThePolicyInForce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -18,7 +18,8 @@ func TestChangeIsFinalByThePolicyInForce(t *testing.T) {
 		org := e.runLine("org create --rotation ./safe,./phone --sign-key ./next --name Shop --role recipient")
 		e.runLine("org update --key ./phone --name Store --yes %s", org)
 
-		// A resolver that keeps running has an organisation's history, and asks only for later entries.
+		// A long-running resolver has cached the organisation's history, and fetches only newer entries. It must still apply the
+		// new window.
 		address := freeAddress(t)
 		startCommand(t, e.env, e.words("resolver --data ./resolver --listen %s --min-free 1MiB", address)...)
 		e.runLine("health --retry 1m http://%s", address)
@@ -27,7 +28,7 @@ func TestChangeIsFinalByThePolicyInForce(t *testing.T) {
 
 		expectUndoable := func(want bool) {
 			t.Helper()
-			time.Sleep(70 * time.Second) // virtual time, in which the node seals again, and cached answers expire
+			time.Sleep(70 * time.Second) // virtual time: the node publishes a checkpoint, and cached responses expire
 			for _, id := range []string{org, e.id} {
 				e.writeFile("bundle", e.runLine("prove %s", id))
 				proved := e.runLine("verify ./bundle")

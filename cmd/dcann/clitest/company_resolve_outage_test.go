@@ -17,14 +17,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// outageList has 60 passports of xz, which are mixed with as many of xa, a country that never responds.
+// outageList holds input lists for dcann resolve. Country xz has 60 passports, and country xa never responds.
 type outageList struct {
 	flags      []string
-	own, mixed string // one identifier a line
-	abroad     string // own, mixed with passports of xz whose provider is in xa
+	own, mixed string // one ID per line: the passports of xz, alone or mixed with 60 of xa
+	abroad     string // own, mixed with 60 passports of xz whose provider is in xa
 }
 
-// newOutageList serves xz. fault gets each request first, with its number, and reports whether it has dealt with it.
+// newOutageList starts the nodes of both countries. fault sees each request to xz first, with its sequence number, and returns
+// true if it has handled the request.
 func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (l outageList) {
 	home := rogue.New()
 	foreign := rogue.NewIn("xa")
@@ -61,7 +62,7 @@ func neverRespond(r *http.Request) bool {
 	return true
 }
 
-// want runs the command, and checks its exit code, the number of resolved rows, and its time.
+// want runs dcann resolve on list, and checks the exit code, the number of resolved rows and the elapsed time.
 func (l outageList) want(t *testing.T, list string, code, rows int, limit time.Duration, flags ...string) {
 	t.Helper()
 	var out, messages bytes.Buffer
@@ -77,7 +78,7 @@ func (l outageList) want(t *testing.T, list string, code, rows int, limit time.D
 	}
 }
 
-// The first request is the command's wait for the next checkpoint.
+// The node never responds to request 1 or to request 3. Request 1 is the one that waits for the next checkpoint.
 func TestListSurvivesLostRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, lost := range []int64{1, 3} {
@@ -109,7 +110,7 @@ func TestDeadCountryDelaysListOnce(t *testing.T) {
 		l.want(t, l.mixed, program.ExitUnavailable, 60, 50*time.Second, "--keep-going", "--timeout", "5s", "--retry", "20s")
 		l.want(t, l.abroad, 0, 60, 50*time.Second, "--keep-going")
 
-		// It waits 10 s for the country's next checkpoint, and then for one timeout.
+		// Without --keep-going, the command waits 10 s for xa's next checkpoint, and then for one timeout.
 		l.want(t, l.mixed, program.ExitUnavailable, 1, 41*time.Second)
 	})
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// TestOnlyAnAccreditedOrganisationIsActive checks the text of every command that looks an organisation up.
+// Every command that looks up an organisation must show its real status. None may show a suspended, revoked, pending or
+// deactivated organisation as active.
 func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -37,7 +38,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 				p.mustRun(append(sign, want)...)
 			}
 
-			p.mustRun("prove", id) // waits until the log has the status
+			p.mustRun("prove", id) // waits until the new status is published
 			trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
 			list := p.writeFile(want+".txt", id+"\n")
 
@@ -67,7 +68,7 @@ func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 		p := newPerson(t, address, "key.pem")
 		id := p.mustRun("passport", "create", "--rotation", p.file("key.pem"))
 
-		// The proxy adds what a resolver adds during an outage.
+		// The proxy adds the staleness fields that a resolver returns during an outage.
 		const proof = `"proof":{"origin":"example/xz/2","size":1,"asOf":"2000-01-01T00:00:00.000Z","quorum":"none",` +
 			`"stale":true,"zoneStale":true,"restarted":"example/xz"},`
 		resolver := newServer(&httputil.ReverseProxy{

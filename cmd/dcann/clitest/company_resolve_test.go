@@ -21,13 +21,13 @@ func resolveList(t *testing.T, url, list string, flags ...string) (code int, std
 	return code, out.String(), log.String()
 }
 
-// TestResolveAcceptsKid checks that the kid of a grant, DID#KEY, gives the same result as the identifier.
+// TestResolveAcceptsKid checks that a grant's JWT key ID ("kid"), of the form DID#KEY, resolves like the bare DID.
 func TestResolveAcceptsKid(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice.pem")
 		id := p.mustRun("passport", "create", "--rotation", p.file("alice.pem"))
-		p.mustRun("prove", id) // waits until the log has the passport
+		p.mustRun("prove", id) // waits until the passport is published
 		trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
 
 		for _, rest := range [][]string{nil, {id}, {"--trust", trust}, {"--trust", trust, "--document"}} {
@@ -37,7 +37,7 @@ func TestResolveAcceptsKid(t *testing.T) {
 			}
 		}
 
-		// The name of a list may have a # too.
+		// A list's file name may contain # too, and must not be mistaken for a key ID.
 		list := p.writeFile("customers#2.txt", id+"\n")
 		if got := p.mustRun("resolve", list); !strings.Contains(got, id) {
 			t.Errorf("got %q, want the record of %s", got, id)
@@ -45,13 +45,13 @@ func TestResolveAcceptsKid(t *testing.T) {
 	})
 }
 
-// TestResolveListContinuesAfterInvalidLines checks that every line of a long list gets its own numbered answer, whatever the
-// other lines are.
+// TestResolveListContinuesAfterInvalidLines checks that every line of a long list gets its own numbered result, even if other
+// lines are invalid.
 func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
 
-	// The invalid lines, by line number. Two lie at the border of a batch, which has wire.MaxResolve identifiers.
+	// The invalid lines, by line number. Two are on either side of a batch boundary; a batch has wire.MaxResolve identifiers.
 	bad := map[int]string{
 		1: "x", 2: "caf\xe9 in Latin-1", 3: strings.Repeat("€", 2000), 4000: "did:dcann:xz:short",
 		wire.MaxResolve: strings.Repeat("y", 100_000), wire.MaxResolve + 1: "\x1b[2J", lines: "z",
@@ -92,7 +92,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	}
 }
 
-// TestResolveListSummarisesFailures checks that the final error names the reasons of the unresolved lines.
+// TestResolveListSummarisesFailures checks that the final error counts the unresolved lines by reason.
 func TestResolveListSummarisesFailures(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

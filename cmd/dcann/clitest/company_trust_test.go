@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// TestCertificateNameMismatchAdvisesOtherAddress checks the advice for a certificate of another name: use another address,
-// not another authority.
+// If the server's certificate is for another host name, the error must advise using a different address, not a different CA.
 func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newTLSServer(http.NotFoundHandler())

@@ -21,7 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// describedNode serves a description of the registry, and passes all other requests to reads.
+// describedNode starts a fake node, and returns its URL. The node serves description() at wire.PathRegistry, and passes all other
+// requests to reads.
 func describedNode(t *testing.T, description func() string, reads http.HandlerFunc) string {
 	node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != wire.PathRegistry {
@@ -35,7 +36,8 @@ func describedNode(t *testing.T, description func() string, reads http.HandlerFu
 	return node.URL
 }
 
-// The nodes describe themselves, but no leader confirms their log. trust_after_restore.txtar has a real cluster.
+// The fake nodes report which log they serve, but no leader confirms it. dcann trust and dcann zone entry may print that log only
+// if no node has a pending restore. trust_after_restore.txtar tests this on a real cluster.
 func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -50,7 +52,7 @@ func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 
 		keyOf := func(origin string) string {
 			trust := e.runLine("trust --key ./xa/n1/checkpoint-key.pem --origin %s", origin)
-			return strings.Fields(trust)[1] // after "log"
+			return strings.Fields(trust)[1] // the key follows the word "log"
 		}
 		toOtherLog := strings.NewReplacer(keyOf("xa.example/xa"), keyOf("xa.example/xa/7"), "xa.example/xa", "xa.example/xa/7")
 		otherLog := func() string { return toOtherLog.Replace(description) }
@@ -65,7 +67,7 @@ func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 		const warning = "if other nodes were restored"
 		for name, test := range map[string]struct {
 			urls    string
-			log     string // empty if the command must fail
+			log     string // the expected log in the output; empty if the command must fail
 			message string
 		}{
 			"no restore":                           {plain, "xa.example/xa+", warning},
@@ -100,7 +102,8 @@ func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 	})
 }
 
-// The URL in the file of --from is asked unless --registry or DCANN_REGISTRY names another, and is checked if it is not asked.
+// dcann trust --from FILE queries the URL in FILE, unless --registry or DCANN_REGISTRY names another. In that case it still
+// checks the file's URL, and warns if that URL does not serve the log.
 func TestTrustFromAsksURLOfFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -130,7 +133,8 @@ func TestTrustFromAsksURLOfFile(t *testing.T) {
 	})
 }
 
-// Each bubble begins at the same time, so the restored node's clock is behind its backup. It then cannot begin its new log.
+// Each synctest bubble starts at the same fake time, so the restored node's clock is behind the time of its backup. The node
+// therefore cannot start its new log, and the restore stays pending.
 func TestRestoredNodeReportsPendingRestore(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"xa.backup": "", "xa/n1/policy.jwt": "", "xa/n1/checkpoint-key.pem": ""}

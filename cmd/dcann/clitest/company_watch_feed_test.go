@@ -24,13 +24,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// watchedCountry is a registry whose node a test can break.
+// watchedCountry is a fake registry in whose node a test can inject failures.
 type watchedCountry struct {
 	*rogue.Registry
 	url     string
 	view    atomic.Pointer[rogue.View]
-	refuses atomic.Pointer[string] // the paths that begin so get a 502
-	lookups atomic.Int64           // requests for bundles of records
+	refuses atomic.Pointer[string] // requests with this path prefix get status 502
+	lookups atomic.Int64           // counts the requests for records or their bundles
 }
 
 func newWatchedCountry(t *testing.T, code registry.Country) *watchedCountry {
@@ -50,7 +50,8 @@ func newWatchedCountry(t *testing.T, code registry.Country) *watchedCountry {
 	return c
 }
 
-// watchScene is a company whose customers live in one country, and have their provider in another.
+// watchScene is the fixture for dcann watch: a company whose customers' passports are in one country, and whose customers'
+// provider is in another.
 type watchScene struct {
 	*person
 	home, abroad *watchedCountry
@@ -59,7 +60,8 @@ type watchScene struct {
 	watch        backgroundCommand
 }
 
-// enoughToFollow is a number of customers for which dcann watch follows a log, also if a few have left.
+// enoughToFollow is a customer count at which dcann watch follows a registry's log instead of polling, even after a few customers
+// are removed.
 const enoughToFollow = 105
 
 func newWatchScene(t *testing.T, customers int) *watchScene {
@@ -92,7 +94,7 @@ func (s *watchScene) writeList(ids []registry.ID) {
 	s.writeFile("customers.csv", text)
 }
 
-// pass lets time pass, in which the registries seal once a minute, as idle ones do.
+// pass sleeps for d. Meanwhile, both registries publish a checkpoint once a minute, as idle registries do.
 func (s *watchScene) pass(d time.Duration) {
 	for range d / time.Second {
 		time.Sleep(time.Second)
@@ -125,7 +127,8 @@ func (s *watchScene) startTable() {
 	s.expectUsable("the first results", len(s.customers), "grant-1")
 }
 
-// usable applies the output so far as the manual's consumer does, and returns the records that may be used now.
+// usable replays the output of dcann watch so far, like the example consumer in the manual. It returns the records that are
+// currently fresh enough to use.
 func (s *watchScene) usable() map[registry.ID]string {
 	type line struct {
 		Event  string         `json:"event"`
@@ -163,7 +166,7 @@ func (s *watchScene) usable() map[registry.ID]string {
 	return records
 }
 
-// expectUsable expects that so many usable records have a text.
+// expectUsable checks that exactly want usable records contain text.
 func (s *watchScene) expectUsable(when string, want int, text string) {
 	s.t.Helper()
 	got := 0
@@ -177,7 +180,8 @@ func (s *watchScene) expectUsable(when string, want int, text string) {
 	}
 }
 
-// expectRemovedKey removes the key of a customer, and expects their new record after so long.
+// expectRemovedKey removes a customer's key, waits for the duration after, and checks that dcann watch has reported the new
+// record.
 func (s *watchScene) expectRemovedKey(when string, id registry.ID, after time.Duration) {
 	s.t.Helper()
 	s.removeKey(id)
@@ -198,7 +202,8 @@ func TestWatchLooksUpOnlyWhatTheFeedLists(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
-		// A weaker key has changed this record, which is final two minutes from now. A registry's clock cannot go back.
+		// Create a record that a weaker rotation key changed almost 72 hours ago, so that the change becomes final in two
+		// minutes. This needs a new registry, because a registry's clock cannot go back.
 		s.home.Registry = rogue.New()
 		s.home.Skew = 2*time.Minute - 72*time.Hour
 		undoable := s.home.Create(rogue.PassportOf())
@@ -269,7 +274,7 @@ func TestWatchTableThroughFaults(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.Restore(s.home.Registry)
 			s.removeKey(s.customers[0])
-			s.home.Grow(300) // the new log's follower begins behind that change
+			s.home.Grow(300) // so that following the new log starts after that change, and misses it
 			s.publish()
 			s.writeTrust()
 			s.pass(14 * time.Second)
@@ -277,7 +282,7 @@ func TestWatchTableThroughFaults(t *testing.T) {
 			s.expectRemovedKey("in the new log", s.customers[1], 3*time.Second)
 		},
 		"the list changes": func(s *watchScene) {
-			for _, part := range [][]registry.ID{nil, s.customers[:3], s.customers} { // a slow export
+			for _, part := range [][]registry.ID{nil, s.customers[:3], s.customers} { // simulates a file that is written slowly
 				s.writeList(part)
 				s.pass(5 * time.Second)
 				s.expectUsable("while the list is written", len(s.customers), "")
@@ -324,14 +329,14 @@ func TestWatchOfFewCustomersStaysWithRounds(t *testing.T) {
 		s.expectUsable("in an outage", 0, "")
 		s.watch.Stop(os.Interrupt)
 
-		// A new run sends all results again, although its state file has them.
+		// With --table, a new run prints all results again, although its state file already has them.
 		s.home.refuses.Store(nil)
 		s.runOnce("--table").expect(program.ExitOK, `{"event":"start"`, string(s.customers[9]), `"fresh":true`, `"until"`, `!"changes"`)
 		s.runOnce("--table -o text").expect(program.ExitUsage, "leave out -o text")
 	})
 }
 
-// dyingWriter takes so many bytes, and then fails like the pipe of a killed process.
+// dyingWriter accepts a fixed number of bytes, and then fails like a pipe to a killed process.
 type dyingWriter struct {
 	to   io.Writer
 	left int
@@ -345,7 +350,8 @@ func (w *dyingWriter) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// Each run ends at a random time, or at a random byte of its output, and so between a line and the write of its state.
+// Each run is stopped at a random time, or at a random byte of its output. It can thus die between printing a change and saving
+// its state.
 func TestWatchLosesNoChangeWhenItDies(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		checkWatchLosesNoChange(t, func(s *watchScene, random *rand.Rand, meanwhile func()) string {
@@ -363,7 +369,8 @@ func TestWatchLosesNoChangeWhenItDies(t *testing.T) {
 	})
 }
 
-// checkWatchLosesNoChange removes keys between and during runs of dcann watch. runAndKill returns the output of one run.
+// checkWatchLosesNoChange removes keys between and during runs of dcann watch, and checks that each removal is reported.
+// runAndKill performs one interrupted run, and returns its output.
 func checkWatchLosesNoChange(t *testing.T, runAndKill func(s *watchScene, random *rand.Rand, meanwhile func()) string) {
 	t.Logf("SEED=%d", testkit.FaultSeed())
 	random := rand.New(rand.NewPCG(testkit.FaultSeed(), 0))

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// dcann watch keeps state for each list. A list on stdin has no name, so editing it must not lose a change to a
-// passport.
+// dcann watch keeps separate state for each list. A list on stdin has no file name to identify it, but editing the list must
+// still not cause a passport change to be missed.
 func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -49,16 +49,17 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 		watch("-", alice, bob).expect(program.ExitOK, "key one is gone", "first answers: 1 active", "--state")
 		watch("-", alice, bob).expect(program.ExitOK, "!"+alice)
 
-		// The first list may be another job's, which has not heard of the change.
+		// The original list may belong to another job, which has not seen the change yet, so it is reported again.
 		watch("-", alice).expect(program.ExitOK, "key one is gone")
 
-		// A list returns to an earlier version, which has never seen the second key.
+		// Switch back to an earlier version of the list, whose state has never included key two. Its removal must still be
+		// reported.
 		update("--grant-key", "two="+p.file("grant.pem"))
 		watch("-", bob, alice).expect(program.ExitOK, "key two is new", "!key one")
 		update("--remove", "two")
 		watch("-", alice).expect(program.ExitOK, "key two is gone")
 
-		// The files of old versions are deleted, and no change is lost with them.
+		// The state files of old list versions are deleted, without losing any change.
 		pattern := p.file("company/watch/unnamed/*")
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
@@ -76,8 +77,8 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 	})
 }
 
-// dcann watch DID prints the same entries as a read of the whole journal, but fetches only those around the record's own. That
-// names the records to the registry, so it is only for a few of them, and for a long journal.
+// dcann watch DID prints the same entries as a read of the whole log, but fetches only the entries near the record's own. That
+// reveals the identifiers to the registry, so the command does it only for a few identifiers and a long log.
 func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
@@ -94,7 +95,7 @@ func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
 	cursor, _, _ := strings.Cut(lastLine(p.mustRun("watch", "--until-now")), " ")
 	_, last, _ := strings.Cut(cursor, ".")
 
-	// While long is set, the proxy pretends that a million entries of other records follow.
+	// While long is set, the proxy pretends that the log has a million entries, mostly for other records.
 	const longSize = "1000000"
 	var long, fromStart, named atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(address)))
@@ -152,7 +153,8 @@ func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
 	}
 }
 
-// A restored registry has a new log, which the old trust file lacks. The watch names each cause once, and needs no restart.
+// A restored registry starts a new log, which the old trust file does not list. dcann watch reports each problem once, and
+// recovers without a restart when the file is updated.
 func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var current atomic.Pointer[rogue.View]

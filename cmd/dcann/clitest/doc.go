@@ -1,3 +1,3 @@
-// Package clitest has the tests of the whole program: they type commands, and check what a user sees.
-// They stand in one package, because each package links the program anew.
+// Package clitest tests the whole dcann program: the tests run commands, and check the output that a user sees. They share one
+// package, because linking the program for each of many test packages would be slow.
 package clitest

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// backedUpNode is a registry of one node, its operator, and a directory for its backups.
+// backedUpNode is a fixture with a single-node registry, its operator, and a backup directory.
 type backedUpNode struct {
 	*person
 	data, backups string
-	flags         []string // of each backup
+	flags         []string // passed to every dcann backup command
 }
 
 func newBackedUpNode(t *testing.T) *backedUpNode {
@@ -69,7 +69,7 @@ func (n *backedUpNode) stateHash(args ...string) string {
 	return shown.StateHash
 }
 
-// restoreArgs returns a command that restores into a new directory.
+// restoreArgs returns the arguments of a dcann restore command that restores into a new directory.
 func (n *backedUpNode) restoreArgs(args ...string) []string {
 	config := filepath.Join(n.t.TempDir(), "node.yaml")
 	writeText(n.t, config, "data: data\nadmin: off\nlog-host: localhost\ncheckpoint-key: "+filepath.Join(n.data, node.CheckpointKeyFile)+"\n")
@@ -82,7 +82,7 @@ func (n *backedUpNode) read(path string) []byte {
 	return content
 }
 
-// dirWith returns a new directory with copies of some files.
+// dirWith returns a new directory that contains copies of the given files.
 func (n *backedUpNode) dirWith(paths ...string) string {
 	dir := n.t.TempDir()
 	for _, path := range paths {
@@ -91,7 +91,7 @@ func (n *backedUpNode) dirWith(paths ...string) string {
 	return dir
 }
 
-// forged returns a file with the name of path, and another content.
+// forged writes content to a new file with the same base name as path, and returns the new file's path.
 func (n *backedUpNode) forged(path string, content []byte) string {
 	forged := filepath.Join(n.t.TempDir(), filepath.Base(path))
 	n.check(os.WriteFile(forged, content, 0o600))

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// nonHolderCommands are listed among the holders' commands, but are for other audiences.
+// nonHolderCommands lists the commands that appear in the holders' section of the help, but are meant for other roles.
 var nonHolderCommands = []string{
 	"offer add", "offer check", "offer list", "offer renew", "offer take", "offer withdraw", // companies
 	"strand accept", "strand withdraw", // providers
@@ -40,7 +40,7 @@ func holderCommands() (names []string) {
 	return names
 }
 
-// actionsOf returns a command's actions. An action's name is the command, or "command, variant".
+// actionsOf returns the test actions that exercise a command. An action's name is either the command, or "command, variant".
 func actionsOf(command string) actionTable {
 	found := actionTable{}
 	for _, table := range []actionTable{holderActions, coalitionActions, clockActions} {
@@ -50,17 +50,18 @@ func actionsOf(command string) actionTable {
 	return found
 }
 
-// readOnlyAction prepares a command that changes nothing.
+// readOnlyAction returns a table entry for a command that changes no state.
 func readOnlyAction(args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action { return f.anyCustomer().action(args...) }
 }
 
-// thenPrints counts the action as done if the command args then prints text.
+// thenPrints makes the action verify its effect by running the command args, and looking for text in the output.
 func (a action) thenPrints(text string, args ...string) action {
 	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
 }
 
-// withKeyFiles returns a person whose passport has the rotation keys "safe" and "daily". The key "next" is spare.
+// withKeyFiles returns a person whose passport has the rotation keys "safe" and "daily". The person also has an unused key file,
+// "next".
 func withKeyFiles(t *testing.T, registryURL string) (p *person, id string) {
 	p = newPerson(t, registryURL, "safe", "daily", "next")
 	return p, p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
@@ -73,7 +74,7 @@ func (p *person) prepareChange(id string) []string {
 	return []string{"sign", "--yes", "--key", p.file("safe"), "--out", p.file("signed"), p.file("change")}
 }
 
-// clockActions has the holder's actions that fixture_proxy_actions_test.go lacks. Most need no gate.
+// clockActions lists the holder's actions that are not in fixture_proxy_actions_test.go. Most of them need no gate.
 var clockActions = actionTable{
 	"passport history": readOnlyAction("passport", "history"),
 	"passport list":    readOnlyAction("passport", "list"),
@@ -157,7 +158,7 @@ var clockActions = actionTable{
 	},
 	"sign": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
-		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // offline, so a fast clock shows only when it is sent
+		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // signing is offline, so only submit detects a fast clock
 			code, _, stderr := p.run(f.t.Context(), "submit", p.file("signed"))
 			return code == 0 || strings.Contains(stderr, "the signing machine's clock")
 		})
@@ -169,7 +170,7 @@ var clockActions = actionTable{
 	},
 }
 
-// wrongClocks has offsets of a holder's clock, and the text that an error must have for each.
+// wrongClocks lists clock offsets for the holder's machine, each with the text that the resulting error must contain.
 var wrongClocks = []struct {
 	offset time.Duration
 	words  string
@@ -182,7 +183,8 @@ var wrongClocks = []struct {
 	{-2 * time.Hour, "clock is 2 hours behind"},
 }
 
-// signInAction approves a sign-in. It has taken effect if the shop, whose clock is right, accepts the answer.
+// signInAction returns an action that approves a sign-in. It has succeeded if the shop, whose clock is correct, accepts the
+// wallet's response.
 func (d *deployment) signInAction(p *person) action {
 	link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
 	return p.action("grant", "approve", "--yes", link).verifiedByOutput(func(stdout, _ string) bool {

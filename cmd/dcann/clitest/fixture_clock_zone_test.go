@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// twoCountries is a federation of the registries xa and xb, with a deployment in xa. Their recovery window is one
-// second. It needs real time.
+// twoCountries is a federation of the registries xa and xb, with a deployment in xa. Both have a recovery window of one second.
+// The fixture does not work in virtual time.
 type twoCountries struct {
 	*deployment
 	provider *testVault
-	xb       string // a URL
-	zone     string // a directory
+	xb       string // the URL of xb's registry
+	zone     string // the directory of the published root zone
 }
 
 func newTwoCountries(t *testing.T) *twoCountries {
@@ -59,14 +59,16 @@ func newTwoCountries(t *testing.T) *twoCountries {
 	}
 }
 
-// federatedActions are commands that need a root zone or a short recovery window. The tests of clocks run each while the holder's
-// clock is wrong. thenPrints(text, command...) names the command whose output shows that the action took effect.
-// withKeyFiles creates a passport, one of whose rotation keys is in the file "safe".
+// federatedActions lists the commands that need a root zone or a short recovery window. The clock skew tests run each of them
+// while the holder's clock is wrong.
+//
+// thenPrints(text, command...) names the command whose output shows that the action took effect. withKeyFiles creates a passport
+// with a rotation key in the file "safe".
 var federatedActions = map[string]func(*twoCountries) action{
 	"passport erase": func(f *twoCountries) action {
 		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "deactivate", "--yes", "--key", p.file("safe"), id)
-		time.Sleep(1100 * time.Millisecond) // the recovery window
+		time.Sleep(1100 * time.Millisecond) // wait for the recovery window to end
 		return p.action("passport", "erase", "--yes", "--key", p.file("safe"), id).thenPrints("erased", "passport", "check", id)
 	},
 	"passport move": func(f *twoCountries) action {
@@ -80,7 +82,7 @@ var federatedActions = map[string]func(*twoCountries) action{
 		g := f.approve(p)
 
 		// Drop the cached root zone, so that the wallet must fetch it with the wrong clock. That is the harder case.
-		f.check(os.RemoveAll(p.file("wallet/zones"))) // a slow clock refuses a zone that it has to fetch
+		f.check(os.RemoveAll(p.file("wallet/zones"))) // with a slow clock, a newly fetched zone is rejected
 		return p.action("grant", "revoke", "Corner Shop").thenPrints("Status: revoked", "grant", "show", string(g.name))
 	},
 }

@@ -26,7 +26,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return root.Run(ctx, time.Now, args, stdin, stdout, stderr, env)
 }
 
-// runAt runs a command with a new wallet, at a registry of the test. Without an address, the registry refuses everything.
+// runAt runs a command with a new wallet against the registry at address. If address is empty, it uses a server that responds 404
+// to every request.
 func runAt(t *testing.T, address string, args ...string) commandResult {
 	if address == "" {
 		refusing := httptest.NewServer(http.NotFoundHandler())
@@ -34,7 +35,7 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 		address = refusing.URL
 	}
 	if isVirtual() {
-		time.Sleep(10 * time.Millisecond) // a command takes some time
+		time.Sleep(10 * time.Millisecond) // advance virtual time, as a real command would
 	}
 
 	var stdout, stderr strings.Builder
@@ -45,12 +46,12 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 
 var unregisteredID = string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
 
-// fullDiskWriter is a writer without space left.
+// fullDiskWriter fails every write, as a full disk would.
 type fullDiskWriter struct{}
 
 func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
-// runAgainstAdmin runs one command against a handler that stands in for the operator's address of a node.
+// runAgainstAdmin runs one command against handler, which stands in for a node's admin socket.
 func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	server := newServer(handler)
@@ -61,13 +62,13 @@ func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code i
 	return code, out.String(), output.String()
 }
 
-// resultOf runs a command line, as words splits it.
+// resultOf formats a command line, splits it with p.words, and runs it.
 func (p *person) resultOf(format string, args ...any) commandResult {
 	code, stdout, stderr := p.run(p.t.Context(), p.words(format, args...)...)
 	return commandResult{p.t, code, stdout, stderr}
 }
 
-// nodeFlagsFor returns the flags of cluster init for the nodes with these one-digit numbers.
+// nodeFlagsFor returns dcann cluster init flags that declare one node for each digit in numbers.
 func nodeFlagsFor(flag, numbers string) (flags string) {
 	for _, n := range numbers {
 		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))
@@ -75,7 +76,7 @@ func nodeFlagsFor(flag, numbers string) (flags string) {
 	return flags
 }
 
-// words splits a command line at spaces. ./ stands for the person's directory.
+// words formats a command line, and splits it at spaces. It expands "./" to the person's directory.
 func (p *person) words(format string, args ...any) []string {
 	words := strings.Fields(fmt.Sprintf(format, args...))
 	for i, word := range words {
@@ -90,7 +91,7 @@ func (p *person) runLine(format string, args ...any) string {
 	return p.mustRun(p.words(format, args...)...)
 }
 
-// tryLine runs a command line, and returns its messages as an error if it fails.
+// tryLine runs a command line. If the command fails, it returns its stderr as an error.
 func (p *person) tryLine(format string, args ...any) error {
 	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != program.ExitOK {
 		return errors.New(stderr)
@@ -98,7 +99,8 @@ func (p *person) tryLine(format string, args ...any) error {
 	return nil
 }
 
-// serveLine starts a server, and waits until it is ready. restart stops it, and starts it again.
+// serveLine starts the server that a command line describes, and waits until it is ready. The returned function restarts the
+// server.
 func (p *person) serveLine(format string, args ...any) (restart func()) {
 	var server backgroundCommand
 	start := func() {
@@ -114,7 +116,7 @@ func (p *person) serveLine(format string, args ...any) (restart func()) {
 	}
 }
 
-// withFlag sets a flag of a command line.
+// withFlag returns a copy of args in which flag has the given value. It appends the flag if it is absent.
 func withFlag(args []string, flag, value string) []string {
 	if at := slices.Index(args, flag); at >= 0 {
 		return slices.Replace(slices.Clone(args), at+1, at+2, value)

@@ -49,7 +49,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	purchase, _ := shape.Find("purchase")
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
 
-	// rogue.Must panics on an error. The 0 stands in for a result, since Put has none.
+	// rogue.Must panics on an error. Put returns only an error, so 0 is passed as a dummy result.
 	rogue.Must(0, alice.At(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
 
 	// Open the shop's connector.
@@ -73,14 +73,15 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	return &exportFixture{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
 }
 
-// expectExport runs dcann connector export, and expects an exit code and a text in its output.
+// expectExport runs dcann connector export, and checks its exit code and that its output contains part.
 func (f *exportFixture) expectExport(out string, code int, part string) {
 	f.t.Helper()
 	runAt(f.t, f.world.Node, "connector", "export", "--api", f.api.Listener.Addr().String(), "--secret-file", f.secretFile,
 		"purchase", out).expect(code, part)
 }
 
-// outageFixture is a connector with one customer. It and her gate reach their registry only while down is false.
+// outageFixture is a connector with one customer. While down is true, neither the connector nor the customer's gate can reach the
+// registry.
 type outageFixture struct {
 	*runningConnector
 	down     atomic.Bool
@@ -88,7 +89,8 @@ type outageFixture struct {
 	id       string
 }
 
-// newOutageFixture lets the gate serve for two hours without the registry, so that a test meets the connector's limit first.
+// newOutageFixture configures the gate to tolerate a two-hour registry outage, so that a test reaches the connector's shorter
+// limit first.
 func newOutageFixture(t *testing.T) *outageFixture {
 	f := new(outageFixture)
 	node, accreditation := devNode(t)

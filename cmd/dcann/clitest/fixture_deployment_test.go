@@ -35,7 +35,7 @@ const purchases = "PurchasesAndSpendingHabit"
 type deployment struct {
 	t                      *testing.T
 	address, accreditation string
-	orgAdmin               *person // keeps the keys of all organisations
+	orgAdmin               *person // holds the keys of all organisations
 	shop                   grant.Signer
 	vaults                 map[registry.ID]*testVault
 	requestCount           int
@@ -46,7 +46,8 @@ func newDeployment(t *testing.T) *deployment {
 	return newDeploymentAt(t, address, accreditation)
 }
 
-// newDeploymentAt is newDeployment for a registry that runs already. accreditation is the file of its key.
+// newDeploymentAt is like newDeployment, but uses a registry that is already running. accreditation is the path of its
+// accreditation key.
 func newDeploymentAt(t *testing.T, address, accreditation string) *deployment {
 	d := &deployment{t: t, address: address, accreditation: accreditation, vaults: map[registry.ID]*testVault{}}
 	d.orgAdmin = newPerson(t, d.address)
@@ -74,7 +75,7 @@ func (d *deployment) addOrganisation(name string, flags ...string) grant.Signer 
 	return grant.Signer{ID: registry.ID(id), KeyID: "sign-1", Key: key}
 }
 
-// setStatus returns when the status is published.
+// setStatus sets an organisation's accreditation status, and waits until the change is published.
 func (d *deployment) setStatus(id registry.ID, status string) {
 	d.orgAdmin.mustRun("org", "status", "--yes", "--accreditation-key", d.accreditation, "--status", status, string(id))
 	d.orgAdmin.mustRun("org", "check", string(id))
@@ -90,7 +91,7 @@ type testVault struct {
 	interceptor    atomic.Pointer[interceptor]
 }
 
-// intercept sends all further requests through handle. nil restores normal service.
+// intercept routes all further requests through handle. A nil handle restores normal service.
 func (v *testVault) intercept(handle interceptor) {
 	v.interceptor.Store(nil)
 	if handle != nil {
@@ -103,7 +104,7 @@ func (d *deployment) addVault(name string) *testVault {
 	return d.addVaultAt(name, "http://localhost:%d/", newServer)
 }
 
-// addVaultAt starts a vault whose endpoint is address, with the port filled in.
+// addVaultAt is like addVault, but starts the server with serve. address is the endpoint URL, with %d in place of the port.
 func (d *deployment) addVaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
 	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -130,7 +131,7 @@ func (d *deployment) addVaultAt(name, address string, serve func(http.Handler) *
 	return v
 }
 
-// newStores gives the vault empty stores for its next start.
+// newStores configures the vault with new, empty stores, which take effect at its next start.
 func (d *deployment) newStores(v *testVault) {
 	rows, err := boltdb.Open(filepath.Join(d.t.TempDir(), "rows"))
 	d.check(err)
@@ -174,7 +175,7 @@ func (p *person) upload(name, content string) {
 	p.mustRun("vault", "put", "--yes", name, p.file("upload"))
 }
 
-// expectGrants expects the statuses of all the holder's grants, in alphabetical order.
+// expectGrants checks that the sorted statuses of all the holder's grants equal want.
 func (p *person) expectGrants(want ...string) {
 	p.t.Helper()
 	_, stdout, stderr := p.run(p.t.Context(), "grant", "list", "--all", "-o", "json")
@@ -192,7 +193,8 @@ func (p *person) expectGrants(want ...string) {
 	}
 }
 
-// requestLink returns a link of the shop. change may edit what it asks, and who signs.
+// requestLink returns the wallet link for a new grant request from the shop. Each change function may modify the request and its
+// signer.
 func (d *deployment) requestLink(change ...func(*grant.Ask, *grant.Signer)) string {
 	d.requestCount++
 	signer := d.shop
@@ -214,7 +216,7 @@ type grantRef struct {
 	name     grant.Name
 }
 
-// approve has the holder approve a new request of the shop.
+// approve makes the holder approve a new grant request from the shop.
 func (d *deployment) approve(p *person, flags ...string) grantRef {
 	d.t.Helper()
 	args := append([]string{"grant", "approve", "--yes", d.requestLink()}, flags...)
@@ -223,7 +225,8 @@ func (d *deployment) approve(p *person, flags ...string) grantRef {
 	return grantRef{registry.ID(back.Query().Get("provider")), grant.Name(back.Query().Get("grant"))}
 }
 
-// expectShopReads expects what the shop gets for 2026.json: its content, or the reason of a refusal. It follows successors.
+// expectShopReads reads 2026.json as the shop, following successor grants. want is the expected content, or the expected error
+// reason.
 func (d *deployment) expectShopReads(g grantRef, want string) {
 	d.t.Helper()
 	ctx := d.t.Context()
@@ -252,7 +255,7 @@ func (d *deployment) expectShopReads(g grantRef, want string) {
 	}
 }
 
-// shopArgs returns a command line of the shop, with its key and its trust file.
+// shopArgs prepends the shop's --trust and --key flags to args.
 func (d *deployment) shopArgs(args ...string) []string {
 	trust := d.orgAdmin.file("shop-trust.txt")
 	if _, err := os.Stat(trust); err != nil {
@@ -261,14 +264,14 @@ func (d *deployment) shopArgs(args ...string) []string {
 	return slices.Concat([]string{"--trust", trust, "--key", d.orgAdmin.file("Corner Shop sign")}, args)
 }
 
-// requestArgs returns the command line with which the shop asks for purchases.
+// requestArgs returns the arguments of the dcann request command with which the shop requests access to purchases.
 func (d *deployment) requestArgs(flags ...string) []string {
 	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back", string(d.shop.ID)}
 	args := d.shopArgs(defaults...)
 	for _, flag := range flags {
 		if at := slices.Index(args, flag); at >= 0 && slices.Contains([]string{"--key", "--purpose", "--life", "--redirect-uri"}, flag) {
-			args = slices.Delete(args, at, at+2) // the flag takes one value
+			args = slices.Delete(args, at, at+2) // drop the default, since the flag cannot be repeated
 		}
 	}
 	return slices.Concat([]string{"request"}, args, flags)

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// smallDisk mounts a file system of some MiB.
+// smallDisk mounts a tmpfs of the given size in MiB, and returns its directory.
 func smallDisk(t *testing.T, mib int) string {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -31,7 +31,7 @@ func smallDisk(t *testing.T, mib int) string {
 	return dir
 }
 
-// fillDisk writes a file until only left bytes are free, and returns its path.
+// fillDisk writes a filler file in dir until the free space is down to left bytes, and returns the file's path.
 func fillDisk(t *testing.T, dir string, left int64) string {
 	t.Helper()
 	path := filepath.Join(dir, "filler")

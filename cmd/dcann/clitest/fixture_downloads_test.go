@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 )
 
-// cutWriter passes on the first bytes of a body, and drops the rest.
+// cutWriter truncates a response: it writes the first bytes of the body, and drops the rest.
 type cutWriter struct {
 	http.ResponseWriter
-	left int               // negative after the cut
-	edit func(http.Header) // may be nil
+	left int               // bytes still allowed; negative once the body is truncated
+	edit func(http.Header) // modifies the response headers; may be nil
 }
 
 func (w *cutWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
@@ -34,11 +34,11 @@ func (w *cutWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// flakyDownload breaks each response for the file "scan" after cutAfter bytes.
+// flakyDownload aborts each response for the file "scan" after cutAfter bytes.
 type flakyDownload struct {
 	cutAfter int
-	edit     func(http.Header)   // of each response; may be nil
-	onResume func(*http.Request) // may be nil
+	edit     func(http.Header)   // modifies each response's headers; may be nil
+	onResume func(*http.Request) // called for each Range request; may be nil
 	requests atomic.Int32
 }
 

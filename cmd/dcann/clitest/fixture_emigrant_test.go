@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// emigrant is a holder in a federation whose countries can be restored. Her passport begins in xa, with the rotation keys safe
-// and phone. Each country has a backup of that moment.
+// emigrant is a fixture for moving a passport between countries whose registries can be restored from backups. The passport is
+// created in xa, with the rotation keys "safe" and "phone". Each country is backed up right after that.
 type emigrant struct {
 	*person
 	id        string
 	urls      map[string]string // by country
 	nodes     map[string]backgroundCommand
-	decisions int // of the board
+	decisions int // the number of the board's latest decision
 }
 
 func newEmigrant(t *testing.T, countries ...string) *emigrant {
@@ -31,7 +31,7 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 		e.urls[country] = "http://" + freeAddress(t)
 	}
 	e.person = newPerson(t, e.urls["xa"])
-	e.dir = testkit.SocketDir(t) // cluster init checks the paths of the admin sockets
+	e.dir = testkit.SocketDir(t) // a short path, since cluster init checks the admin sockets' paths
 	for _, key := range []string{"board", "online", "safe", "phone", "next", "thief"} {
 		e.runLine("key new --out ./%s", key)
 	}
@@ -42,7 +42,7 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 		e.runLine("cluster init --dir ./%s --country %[1]s --log-host %[1]s.example --node n1=%s,%s --recovery-window 10s",
 			country, freeAddress(t), address)
 
-		// The node gets no port for peers, which would be a real one.
+		// Configure no peer address, since the node would listen on a real port for it.
 		e.writeFile(country+"/n1/node.yaml", fmt.Sprintf("{country: %s, log-host: %[1]s.example, data: data, policy: policy.jwt, "+
 			"checkpoint-key: checkpoint-key.pem, min-free: 1MiB, http: %q, admin: %q}", country, address, freeAddress(t)))
 		founders += " --country " + e.entry(country)
@@ -63,13 +63,13 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 	return e
 }
 
-// backUp replaces a country's backup.
+// backUp makes a new backup of a country's registry, replacing the previous one.
 func (e *emigrant) backUp(country string) {
 	rogue.Must(0, os.RemoveAll(e.file(country+".backup")))
 	e.runLine("backup --config ./%s/n1/node.yaml --to ./%[1]s.backup", country)
 }
 
-// entry writes a country's entry for the root zone, and returns the file.
+// entry writes a country's entry for the root zone to a file, and returns the file's path.
 func (e *emigrant) entry(country string) string {
 	text := e.runLine("zone entry --cluster ./%s --operator %[1]s --contact c --endpoint %s", country, e.urls[country])
 	return e.writeFile(country+".json", text)
@@ -85,7 +85,7 @@ func (e *emigrant) start(country string) {
 	})
 }
 
-// restoreNode stops a country's node, and puts it back to its backup.
+// restoreNode stops a country's node, and restores its data from the backup.
 func (e *emigrant) restoreNode(country string) {
 	e.nodes[country].Stop(os.Interrupt)
 	rogue.Must(0, os.RemoveAll(e.file(country+"/n1/data")))
@@ -99,7 +99,7 @@ func (e *emigrant) restoreNode(country string) {
 	}
 }
 
-// restore also starts the node, and has the board list the new log.
+// restore restores a country's node, starts it, and publishes a root zone that lists its new log.
 func (e *emigrant) restore(country string) {
 	e.restoreNode(country)
 	e.start(country)
@@ -112,12 +112,12 @@ func (e *emigrant) restore(country string) {
 	time.Sleep(5 * time.Second) // virtual time, in which all nodes refresh the zone
 }
 
-// in returns the arguments of a subcommand of dcann passport at a country's registry.
+// in returns the arguments that run a dcann passport subcommand against a country's registry.
 func (e *emigrant) in(country, command string) []string {
 	return e.words("passport %s --registry %s %s", command, e.urls[country], e.id)
 }
 
-// do runs a command that must succeed, and confirms any loss.
+// do runs a dcann passport subcommand that must succeed, with --yes to skip confirmation prompts.
 func (e *emigrant) do(country, command string) string {
 	e.t.Helper()
 	if !strings.HasPrefix(command, "check") {
@@ -126,7 +126,8 @@ func (e *emigrant) do(country, command string) string {
 	return e.mustRun(e.in(country, command)...)
 }
 
-// expectFound expects that a new reader finds the passport in a country, and with the key next in place of phone.
+// expectFound checks that a client without a cache resolves the passport in the given country, with the key "next" instead of
+// "phone".
 func (e *emigrant) expectFound(country string) {
 	e.t.Helper()
 	answer := e.runLine("resolve -o json --wallet %s %s", e.t.TempDir(), e.id)
@@ -141,7 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore has brought back. It then has more entries than the lost move had.
+// eraseRestoredRecord erases the record that a restore brought back. Its history is then longer than the history that ended in
+// the lost move.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

@@ -11,20 +11,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fieldValues has two values each for the fields that do not take just any word or number. A key is a field's path, such as
-// ".Keys.Use". A field that cannot change has one value. The entry otherKind leaves a field empty.
+// fieldValues supplies two test values for each field that cannot hold an arbitrary string or number. The map key is the field's
+// path, such as ".Keys.Use". A field that cannot change has only one value. The entry otherKind leaves a field empty.
 type fieldValues map[string][]any
 
-// otherKind marks a field that only the other kind of record has.
+// otherKind is the fieldValues entry for a field that belongs only to the other record kind: passport or organisation.
 var otherKind = []any{}
 
-// filledValue is a value in which every field is set.
+// filledValue holds a value of T with every field set, and its single-field variants.
 type filledValue[T any] struct {
 	value    T
-	variants map[string]T // for each field, a value that differs in that field alone
+	variants map[string]T // by field path: a copy of value that differs only in that field
 }
 
-// fillEveryField finds the fields of T by reflection, so a new one is filled without a change of the test.
+// fillEveryField fills all fields of T by reflection, so that tests cover newly added fields automatically.
 func fillEveryField[T any](t *testing.T, values fieldValues) filledValue[T] {
 	filled := filledValue[T]{variants: map[string]T{}}
 	first := fieldFiller{t: t, values: values}
@@ -39,16 +39,16 @@ func fillEveryField[T any](t *testing.T, values fieldValues) filledValue[T] {
 	return filled
 }
 
-// expectNoticed expects that a comparison notices a change of each field, except for those that it ignores on purpose.
-func (f filledValue[T]) expectNoticed(t *testing.T, place string, differs func(T) bool, ignored ...string) {
+// expectNoticed checks that the comparison differs detects a change in each field, except for the ignored fields.
+func (f filledValue[T]) expectNoticed(t *testing.T, where string, differs func(T) bool, ignored ...string) {
 	t.Helper()
 	if differs(f.value) {
-		t.Errorf("%s finds a difference between equal values", place)
+		t.Errorf("%s finds a difference between equal values", where)
 	}
 	for _, path := range slices.Sorted(maps.Keys(f.variants)) {
 		covers := func(field string) bool { return strings.HasPrefix(path+".", field+".") }
 		if !slices.ContainsFunc(ignored, covers) && !differs(f.variants[path]) {
-			t.Errorf("%s overlooks a change of %T%s", place, f.value, path)
+			t.Errorf("%s overlooks a change of %T%s", where, f.value, path)
 		}
 	}
 }
@@ -56,8 +56,8 @@ func (f filledValue[T]) expectNoticed(t *testing.T, place string, differs func(T
 type fieldFiller struct {
 	t      *testing.T
 	values fieldValues
-	varied string   // the field that gets its second value
-	paths  []string // of the fields so far that have a second value
+	varied string   // the path of the field that is set to its second value
+	paths  []string // paths of the visited fields that have a second value
 }
 
 func (f *fieldFiller) fill(v reflect.Value, path string) {
@@ -77,7 +77,7 @@ func (f *fieldFiller) fill(v reflect.Value, path string) {
 	case kind == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		f.fill(v.Index(0), path)
-	case kind == reflect.String: // each field has its own word, so that a mix-up shows
+	case kind == reflect.String: // a distinct value per field, so that swapped fields are detected
 		word := strings.ToLower(strings.ReplaceAll(path, ".", ""))
 		f.set(v, path, word, word+"-2")
 	case kind == reflect.Bool:
@@ -103,33 +103,33 @@ func (f *fieldFiller) set(v reflect.Value, path string, values ...any) {
 	}
 }
 
-// expectFields expects that the struct got has each field of the struct want, with the same value.
-func expectFields(t *testing.T, place string, got, want any) {
+// expectFields checks that the struct got has every field of the struct want, with the same value.
+func expectFields(t *testing.T, where string, got, want any) {
 	t.Helper()
 	for field, value := range reflect.ValueOf(want).Fields() {
 		found := reflect.ValueOf(got).FieldByName(field.Name)
 		if !found.IsValid() {
-			t.Errorf("%s: %T lacks the field %s", place, got, field.Name)
+			t.Errorf("%s: %T lacks the field %s", where, got, field.Name)
 		} else if !reflect.DeepEqual(found.Interface(), value.Interface()) {
-			t.Errorf("%s: %T.%s is %v: expected %v", place, got, field.Name, found, value)
+			t.Errorf("%s: %T.%s is %v: expected %v", where, got, field.Name, found, value)
 		}
 	}
 }
 
-// expectUnshared expects that no field of two structs of one type points to the same memory.
-func expectUnshared(t *testing.T, place string, a, b any) {
+// expectUnshared checks that no slice, pointer or map field of the struct a aliases the same field of b.
+func expectUnshared(t *testing.T, where string, a, b any) {
 	t.Helper()
 	for field, value := range reflect.ValueOf(a).Fields() {
 		switch value.Kind() {
 		case reflect.Slice, reflect.Pointer, reflect.Map:
 			if !value.IsNil() && value.Pointer() == reflect.ValueOf(b).FieldByName(field.Name).Pointer() {
-				t.Errorf("%s: two copies share %T.%s", place, a, field.Name)
+				t.Errorf("%s: two copies share %T.%s", where, a, field.Name)
 			}
 		}
 	}
 }
 
-// withStrand returns a registry's answer with other values in the fields of its only strand.
+// withStrand returns a copy of a registry's response in which the fields of its only strand are taken from s.
 func withStrand(answer wire.Record, s registry.Strand) *wire.Record {
 	answer.Strands = slices.Clone(answer.Strands)
 	for field, value := range reflect.ValueOf(s).Fields() {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// expectExit runs a command, and expects an exit code and a text in its messages.
+// expectExit runs a command, and checks its exit code and that its stderr contains text.
 func (p *person) expectExit(code int, text string, args ...string) {
 	p.t.Helper()
 	if got, _, stderr := p.run(p.t.Context(), args...); got != code || !strings.Contains(stderr, text) {
@@ -14,7 +14,7 @@ func (p *person) expectExit(code int, text string, args ...string) {
 	}
 }
 
-// expectStdout runs a command, and expects its output.
+// expectStdout runs a command that must succeed, and checks that its stdout equals want.
 func (p *person) expectStdout(want string, args ...string) {
 	p.t.Helper()
 	if got := p.mustRun(args...); got != want {
@@ -30,7 +30,7 @@ func (p *person) expectStdoutContains(text string, args ...string) {
 	}
 }
 
-// expectStdoutMatches expects that the output of a command matches a pattern.
+// expectStdoutMatches runs a command that must succeed, and checks that its stdout matches a regular expression.
 func (p *person) expectStdoutMatches(pattern string, args ...string) {
 	p.t.Helper()
 	if got := p.mustRun(args...); !regexp.MustCompile(pattern).MatchString(got) {
@@ -40,7 +40,7 @@ func (p *person) expectStdoutMatches(pattern string, args ...string) {
 
 var timeText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
-// expectResult runs a command, and expects its exit code and its output, with TIME for each time.
+// expectResult runs a command, and checks its exit code and stdout. In want, TIME stands for any timestamp.
 func (p *person) expectResult(code int, want string, args ...string) {
 	p.t.Helper()
 	got, stdout, stderr := p.run(p.t.Context(), args...)
@@ -69,7 +69,7 @@ type commandResult struct {
 	stdout, stderr string
 }
 
-// expect expects an exit code, and these parts in the output. A part after "!" must be absent.
+// expect checks the exit code, and that the output contains each of parts. A part that starts with "!" must be absent instead.
 func (r commandResult) expect(code int, parts ...string) commandResult {
 	r.t.Helper()
 	ok := r.code == code
@@ -83,7 +83,7 @@ func (r commandResult) expect(code int, parts ...string) commandResult {
 	return r
 }
 
-// advised returns the arguments of the dcann command that ends the first message which begins with label.
+// advised finds the first stderr line that starts with label and suggests a dcann command. It returns that command's arguments.
 func (r commandResult) advised(label string) []string {
 	r.t.Helper()
 	for line := range strings.Lines(r.stderr) {

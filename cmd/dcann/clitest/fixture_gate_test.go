@@ -29,25 +29,26 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// gateIssuer has a path, so that the tests notice a route that is not relative to it.
+// gateIssuer includes a path, so that the tests catch any route that ignores the issuer's path prefix.
 const gateIssuer = "https://vault.example/v/"
 
-// gateFixture is a real node, a provider with its gate, a shop, and Alice.
+// gateFixture runs a real registry node and a provider's gate, with a shop and a holder, Alice.
 type gateFixture struct {
 	*person
 	registry              string
 	provider, shop, alice registry.ID
-	config                string // the gate's file of settings
-	path                  string // of Alice's place, once she has one
+	config                string // the path of the gate's config file
+	path                  string // the path of Alice's folder, set by onboardAlice
 
 	processes []backgroundCommand // one for each start of the gate; the last is the current one
-	env       []string            // extra variables for the gate
+	env       []string            // extra environment variables for the gate
 	ready     atomic.Pointer[server.Addresses]
 	transport http.Transport
 	contract  *contract.File
 }
 
-// newGateFixture registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
+// newGateFixture registers the provider, the shop and Alice, and writes the gate's config file. data is the gate's data
+// directory; if it is empty, a new directory is used.
 func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
 	f := &gateFixture{registry: address, contract: readGateContract(t),
@@ -96,7 +97,7 @@ func (f *gateFixture) until(step func() error) {
 // start runs the gate, and waits until it is ready.
 func (f *gateFixture) start(flags ...string) {
 	f.t.Helper()
-	_ = os.Remove(f.file("ready")) // a gate that was killed has left it
+	_ = os.Remove(f.file("ready")) // a killed gate leaves its ready file behind
 	f.processes = append(f.processes, startCommand(f.t, f.env, append([]string{"gate", "--config", f.config}, flags...)...))
 
 	var r server.Addresses
@@ -104,7 +105,7 @@ func (f *gateFixture) start(flags ...string) {
 	f.ready.Store(&r)
 }
 
-// stop sends a signal, and returns the exit code; -1 if a signal has ended the process.
+// stop sends a signal to the gate, and returns its exit code, or -1 if the signal killed it.
 func (f *gateFixture) stop(signal os.Signal) int {
 	defer f.transport.CloseIdleConnections()
 	return f.processes[len(f.processes)-1].Stop(signal)
@@ -124,7 +125,7 @@ func (f *gateFixture) runGate(args ...string) (int, string) {
 	return code, stdout.String() + stderr.String()
 }
 
-// expectGate runs a subcommand of dcann gate, expects an exit code and a text, and returns all its output.
+// expectGate runs a subcommand of dcann gate, checks its exit code and that its output contains text, and returns the output.
 func (f *gateFixture) expectGate(code int, text string, args ...string) string {
 	f.t.Helper()
 	got, output := f.runGate(args...)
@@ -134,7 +135,8 @@ func (f *gateFixture) expectGate(code int, text string, args ...string) string {
 	return output
 }
 
-// RoundTrip sends a request for the issuer to the gate's present address. It compares each answer with the OpenAPI file.
+// RoundTrip redirects a request for gateIssuer to the gate's current address. It validates each response against the OpenAPI
+// file.
 func (f *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, err := url.Parse(f.ready.Load().HTTP)
 	if err != nil {
@@ -151,7 +153,7 @@ func (f *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// get returns the status and the body of an answer to a request without a token.
+// get sends an unauthenticated GET request, and returns the response's status and body.
 func (f *gateFixture) get(through http.RoundTripper, address string) (int, string) {
 	f.t.Helper()
 	answer, err := (&http.Client{Transport: through}).Get(address)
@@ -168,9 +170,9 @@ func (f *gateFixture) key(name string) jws.Signer {
 	return key
 }
 
-// gateClient is Alice and the shop at the gate. It is safe for concurrent use.
+// gateClient sends requests to the gate as Alice or as the shop. It is safe for concurrent use.
 type gateClient struct {
-	*vault.Session // Alice's
+	*vault.Session // Alice's session
 	fixture        *gateFixture
 	grantKey, shop grant.Signer
 }
@@ -185,8 +187,8 @@ func (f *gateFixture) client() *gateClient {
 		shop:     grant.Signer{ID: f.shop, KeyID: "sign-1", Key: f.key("shop-sign.pem")}}
 }
 
-// onboardAlice gives Alice a ready place (her folder at the gate), with "hello" in a.txt. invitation is a code from dcann gate
-// invite, or empty if the gate needs none.
+// onboardAlice creates and activates Alice's folder at the gate, and stores "hello" in a.txt. invitation is a code from dcann
+// gate invite, or empty if the gate needs none.
 func (f *gateFixture) onboardAlice(invitation string) *gateClient {
 	f.t.Helper()
 	ctx, c := f.t.Context(), f.client()
@@ -223,7 +225,7 @@ func (c *gateClient) put(name, content string) error {
 		vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
 }
 
-// readFile reads a file. It also returns the part of a file whose transfer broke off.
+// readFile reads a file from Alice's folder. If the transfer breaks off, it returns the partial content with the error.
 func (c *gateClient) readFile(as *vault.Session, name string) (string, error) {
 	answer, err := as.Get(c.fixture.t.Context(), c.fixture.path, name)
 	if err != nil {
@@ -261,7 +263,7 @@ func (c *gateClient) shopSession(name grant.Name) *vault.Session {
 	return c.Gate.As(c.shop, vault.ScopeOf(name))
 }
 
-// expectShopRead expects that the shop is refused a.txt for this reason, or can read it if the reason is empty.
+// expectShopRead checks that the shop's read of a.txt fails with the given reason, or succeeds if the reason is empty.
 func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 	c.fixture.t.Helper()
 	text, err := c.readFile(c.shopSession(name), "a.txt")
@@ -298,7 +300,7 @@ func gateTemplate(path string) string {
 	return "/{file}"
 }
 
-// confirm deposits a grant again.
+// confirm deposits an existing grant again, which is how a holder confirms it.
 func (c *gateClient) confirm(name grant.Name) error {
 	all, err := c.Holder(c.fixture.t.Context())
 	if err != nil {
