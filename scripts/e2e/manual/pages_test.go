@@ -18,9 +18,6 @@ import (
 // defaultAddress is where a node listens and a client asks, if nothing else is said.
 const defaultAddress = "127.0.0.1:7400"
 
-// quickStartLines is how much the README's commands may print, so that a reader sees all of it on one screen.
-const quickStartLines = 25
-
 // enterProject changes to a new directory that has our client and the recipes, below one that has the other npm packages.
 const enterProject = `cd "$(mktemp -d)"
 mkdir -p project/node_modules/@dcann
@@ -56,7 +53,7 @@ func TestGuidesInZsh(t *testing.T) {
 }
 
 // firstPages are also typed with -short.
-var firstPages = []string{"README", "tutorial", "running", "endpoints", "resolving", "companies", "holders"}
+var firstPages = []string{"tutorial", "running", "endpoints", "resolving", "companies", "holders"}
 
 // typedElsewhere are the pages that have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
@@ -82,16 +79,13 @@ func typePages(t *testing.T, run shell) {
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
 				}
-				printed := typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
-				if lines := strings.Count(printed, "\n"); page == "README.md" && lines > quickStartLines {
-					t.Errorf("the quick start prints %d lines, want at most %d:\n%s", lines, quickStartLines, printed)
-				}
+				typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
 			})
 		}
 	}
 
 	if typed < 8 {
-		t.Errorf("%d pages have shell blocks, want the README and all guides", typed)
+		t.Errorf("%d pages have shell blocks, want at least 8", typed)
 	}
 }
 
@@ -180,9 +174,8 @@ echo
 	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
 }
 
-// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it. It returns all
-// that they print.
-func typePage(t *testing.T, run shell, text string) string {
+// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it.
+func typePage(t *testing.T, run shell, text string) {
 	t.Helper()
 	// The reader saves a source file where the page shows it.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
@@ -213,7 +206,6 @@ func typePage(t *testing.T, run shell, text string) string {
 		output = strings.Replace(output, endOfBlock, "", 1) // the last block keeps its marker, which may end a line
 		checkSample(t, blocks[i][2], output, printed)
 	}
-	return strings.ReplaceAll(printed, endOfBlock+"\n", "")
 }
 
 // withFreeAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# Stands in for the server n1 of the first day, in bash and in zsh. The servers are real, and run as children of the shell.
+# Stands in for the machines n1 and apps of the first day, in bash and in zsh. The servers are real, and run as children of the shell.
 # Never run this by hand: withFixture first moves all these paths into a temporary directory.
 mkdir -p /etc/dcann /var/backups /var/tmp /root/
 cd "$(mktemp -d)" || exit
 pids=$(mktemp -d)
 
 ssh() {
-  [ "$1" = root@n1.fr.example ] || exit
+  [ "$1" = root@n1.fr.example ] || [ "$1" = root@apps.fr.example ] || exit
   shift
   local laptop=$PWD
   cd /root/ || exit
