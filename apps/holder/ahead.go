@@ -40,8 +40,8 @@ func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
 	}
 }
 
-// OpenFor is like Open, but also prefetches the proofs and gate metadata that are needed to answer request r. Call stop
-// when the request has been handled, even after an error.
+// OpenForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the company's
+// request r. Call stop when the request has been handled, even after an error.
 func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
@@ -74,8 +74,7 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 	return p, stop, nil
 }
 
-// keptStrands returns the strands that are current according to the cached proof, and that are stored in the wallet
-// directory.
+// cachedStrands returns the strands in the wallet directory that the cached proof lists as current.
 func (dev *Device) keptStrands() []registry.Disclosure {
 	kept := dev.keptRecord(dev.Owner.Passport)
 	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file

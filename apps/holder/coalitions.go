@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// Coalitions submits and withdraws the holder's answers to coalitions' questions.
+// Coalitions submits and withdraws the holder's answers to the questions of coalitions, which are organisations that compare many
+// holders' answers (package compare).
 type Coalitions struct {
 	device      *Device
 	record      *record
@@ -40,8 +41,8 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 	return compare.Fetch(ctx, transport, id, company, co.device.now())
 }
 
-// Answer writes the holder's answer to the coalition's strand and, after confirmation, grants the coalition access to
-// it. If the grant already exists, only the answer changes. provider and invitation are as for Vaults.Add.
+// SubmitAnswer writes the holder's answer to the strand reserved for this coalition and, after confirmation, grants the coalition
+// access to it. If the grant already exists, only the answer changes. provider and invitation are as for Vaults.Add.
 func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
 	invitation string) (*Grant, error) {
 	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted,
@@ -87,8 +88,8 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	return answer.Grant, err
 }
 
-// accepting returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the
-// coalition's other grants on the strand, which are for other questions or contain an expired identity link.
+// usableGrant returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the coalition's other
+// grants on the strand, which are for other questions or contain an expired identity link.
 func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
 	if err != nil {
@@ -108,8 +109,8 @@ func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, stran
 	return found, err
 }
 
-// Answered returns the holder's answer, and whether the coalition may read it. The answer is nil if the holder has not
-// answered these questions.
+// ReadAnswer returns the holder's answer, and whether the coalition may read it. The answer is nil if the holder has not answered
+// these questions.
 func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ compare.Answer, counts bool, _ error) {
 	d, missing := co.record.strand(c.Questions.StrandID(c.ID))
 	if missing != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A company asks for 90 days of access to purchases since March. The holder may choose fewer days or a later month. Zero
-// values keep what was asked.
+// A company asks for 90 days of access to purchases since March. The holder may choose fewer days or a later month. Zero values
+// keep the requested values.
 func TestHolderCanNarrowRequestButNotWidenIt(t *testing.T) {
 	dated := grant.Ask{Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Since: "2026-03"}}
 	undated := grant.Ask{Life: 90}

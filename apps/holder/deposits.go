@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// deposits sends new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps
-// that note until a command has reported the result. If the response is lost, approving again resends the same grant,
-// and declining or choosing differently revokes it.
+// deposits uploads new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps that
+// file until a command has reported the result. If the response is lost, approving again resends the same grant, and declining or
+// choosing differently revokes it.
 type deposits struct {
 	device      *Device
 	store       *grantStore
@@ -31,15 +31,14 @@ type depositNote struct {
 	Sent  time.Time `json:"sent"`
 }
 
-// inFlight is how long after sending a deposit may still reach its gate. The deposit's access token expires sooner than
-// that.
+// inFlight is how long after it was sent a grant may still reach its gate. The request's access token expires sooner than that.
 const inFlight = 15 * time.Minute
 
 func (ds *deposits) path(name string) string {
 	return walletdir.Path(ds.device.Wallet.Dir, "unanswered", name)
 }
 
-// told deletes a grant's note once its outcome is known. g may be nil.
+// clearNote deletes a grant's file in unanswered/, once the outcome of its upload is known. g may be nil.
 func (ds *deposits) told(g *Grant) {
 	if g != nil {
 		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no note

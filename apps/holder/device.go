@@ -29,17 +29,17 @@ type Device struct {
 	// address, so it is not trusted.
 	Transport func(organisation registry.ID) (http.RoundTripper, error)
 
-	// Send signs the draft that next returns and submits it, like wallet.Wallet.Send. If an earlier call left an
-	// unconfirmed operation, Send resubmits that one instead. It sends to Owner.Registry, which changes when the
-	// passport moves. about is empty for a create operation. taken is called once the registry has accepted the
-	// operation, before the outbox is cleared.
+	// Send signs the draft that next returns and submits it, like wallet.Wallet.Send. If an earlier call left an unconfirmed
+	// operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the passport moves. about
+	// is the record to change, or empty for a create operation. taken is called once the registry has accepted the operation,
+	// before the outbox is cleared.
 	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error
 
 	// Confirm shows lines to the user, and asks a yes/no question. It fails if it cannot prompt.
 	Confirm func(lines []string, question string) (bool, error)
 
-	// Attended is true if a user is present to answer Confirm.
+	// Interactive is true if a user is present to answer Confirm.
 	Attended bool
 
 	// Preview shows what an operation changes. It returns ErrDeclined if it prompts and the user declines.
@@ -48,7 +48,7 @@ type Device struct {
 	// ReadKey reads a key file, which may be protected by a passphrase.
 	ReadKey func(path string) (jws.PrivateKey, error)
 
-	// Patience is the timeout for a gate to see a change that the registry has published.
+	// PropagationTimeout is how long to wait for a gate to see a change that the registry has published.
 	Patience time.Duration
 
 	// StallLimit is the idle timeout for a transfer to or from a gate. StallSetting is the name of its setting, for
@@ -56,15 +56,15 @@ type Device struct {
 	StallLimit   time.Duration
 	StallSetting string
 
-	// Retry is how long a request is retried while its gate is unavailable and sends Retry-After. A rate-limited
-	// request is retried for at least StallLimit.
+	// RetryTimeout is how long a request is retried while its gate is unavailable and sends Retry-After. A rate-limited request
+	// is retried for at least StallLimit.
 	Retry time.Duration
 
-	// Revoking means that the command only revokes permissions. Revoking is always safe, so an otherwise valid proof of
-	// any age may be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
+	// RevokeOnly means that the command only revokes grants. Revoking is always safe, so an otherwise valid proof of any age may
+	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	Revoking bool
 
-	replacesKeys bool // a recovery that removes all other devices may build on a history that a restore has truncated
+	replacesKeys bool // set by a recovery that removes all other devices, which may extend a history truncated by a restore
 }
 
 // Passport is an opened passport. Each component calls only the components listed above it.
@@ -174,7 +174,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	return history, nil
 }
 
-// isLoss reports whether err says that a restore has lost changes of a record.
+// isLoss reports whether err means that a registry restore has lost some of a record's changes.
 func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.LostForGood)
 }

@@ -6,7 +6,7 @@
 //
 //	Closing, Rescues                close the passport; leave a vault that has shut down
 //	Moves, Coalitions, Recovery     other multi-step operations
-//	Exports, Edits                  write a copy of all strands; change the settings of one
+//	Exports, Edits                  write a copy of all strands; change a strand's settings
 //	Successors, Consent             sign grants
 //	Links, Trash, Vaults            manage strands and their files
 //	Revocations, Grants, Receipts   end, list and verify grants
@@ -18,7 +18,7 @@
 // and the gates, so it can be interrupted and restarted. Data from a gate is
 // verified against a proved record before it is signed or shown.
 //
-// A place is a strand's folder at one vault. A successor is a grant that
+// The gate's API calls a strand's folder a place. A successor is a grant that
 // replaces another. An ending receipt is a gate's signed record that a grant
 // has ended. An upstream server is external storage behind a gate.
 //
@@ -31,11 +31,11 @@
 //	unanswered/        a file for each grant that was sent, until its result has been reported
 //	gates.json         the providers whose gates have responded
 //	moves/ID.json      a moving strand's two folders and the copied files
-//	left.json          the folders that strands have left in a move from a copy
+//	left.json          the old folders of strands that were moved using an export
 //	copy.json          the last export, and hashes of the names of files deleted on this device
 //	undeletes/         a file for each restore of a single version, until the gate has responded
 //	wishes.json        the holder's search criteria for offers (package wishes)
-//	passports/ID.json  the last operation that was sent for a passport, and where to (package walletdir)
+//	passports/ID.json  the last operation that was sent for a passport, and its destination (package walletdir)
 //	decoys/ID.json     other keys' digests that the holder has confirmed to be decoys (package walletdir)
 //	checks/ID.json     the notices sent after checks, and since when checks have failed (package walletdir)
 //

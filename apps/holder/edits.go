@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Edits changes the settings of strands, and looks after the grants that a change affects.
+// Edits changes the settings of strands, and handles the grants that a change affects.
 type Edits struct {
 	device     *Device
 	record     *record
@@ -67,7 +67,7 @@ func (ed *Edits) Edit(ctx context.Context, name string, edit func(*registry.Stra
 	return list[0], err
 }
 
-// confirmClasses asks before a strand gets classes that one of its grants does not cover.
+// confirmClasses prompts for confirmation if one of the strand's grants would not cover its new classes.
 func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
 	if slices.Equal(strand.Class, class) {
 		return nil
@@ -91,7 +91,8 @@ func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, cla
 	return ed.device.agree(lines, "Do you want that?")
 }
 
-// keepOthersOpen replaces each open grant of a strand with one for the grant's other public strands, if it has any.
+// keepOthersOpen replaces each open grant that covers the strand with a grant for only its other public strands, if there are
+// any.
 func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
 	grants, err := ed.grants.at(ctx, strand.Provider)
 	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {
@@ -119,7 +120,7 @@ func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) err
 	return nil
 }
 
-// askToAccept tells the holder how a changed strand gets its endpoint back at a provider without a gate.
+// askToAccept warns the holder that a changed strand has no endpoint until its provider, which runs no gate, accepts it again.
 func (ed *Edits) askToAccept(name string) {
 	d, _ := ed.record.strand(name) // update has just found it
 	ed.device.say("WARNING: %v", advice.AcceptAgain.Of(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// Copy summarises an exported copy of the holder's data.
+// CopySummary describes an exported copy of the holder's data.
 type Copy struct {
 	File    string    `json:"file"`
 	Made    time.Time `json:"made"`
@@ -40,7 +40,7 @@ type copyNote struct {
 
 func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
 
-// LastCopy returns the last copy that this device has made, or nil.
+// LastCopy returns the summary of the last copy that this device has exported, or nil.
 func LastCopy(dir wallet.Dir) (*Copy, error) {
 	note, err := readCopyNote(dir)
 	return note.Last, err
@@ -54,7 +54,7 @@ func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
 	return note, err
 }
 
-// Age describes how long ago a copy was made.
+// FormatAge describes how long ago a copy was made, such as "3 days ago".
 func Age(made, now time.Time) string {
 	switch days := int(now.Sub(made).Hours() / 24); {
 	case days < 1:
@@ -92,7 +92,7 @@ type export struct {
 	path string
 	gaps error // why the copy is incomplete
 
-	failed error // the first gap that may be temporary, so that a retry could fill it
+	failed error // the first failure that may be temporary, so that a retry could succeed
 
 	optional bool // no later step, such as a deletion, depends on the copy
 }

@@ -86,9 +86,9 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 	return err
 }
 
-// deletedSince returns a function that reports whether the holder has deleted or overwritten a file of an older copy.
-// made is that copy's time. The function checks this device's deletion notes, and looks for the file's version among
-// the deleted files at the strand's vaults.
+// deletedSince returns a function that reports whether the holder has deleted or overwritten a file from an older copy, which was
+// exported at time made. The function checks the deletions that this device has recorded, and looks for the file's version in the
+// trash at the strand's vaults.
 func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Find returns the grants that match words. A word is a prefix of a grant ID, or a company's identifier or name, which
-// matches that company's grants that have not ended. Find can return both grants and an error, which then names an
-// unreachable vault where a company may have more grants.
+// Find returns the grants that match words. A word is a prefix of a grant ID, or a company's identifier or name. A company
+// matches all its grants that have not ended. Find can return both grants and an error, which then names an unreachable vault
+// where a company may have more grants.
 func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
 	return find(all, unreached, words, (*Grant).toRevoke)
@@ -43,8 +43,8 @@ func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error
 	return gr.historyAt(ctx, gr.record.providers(), words)
 }
 
-// WholeHistory is like History, but also returns an error if the vault of a former strand does not respond. Money
-// earned through grants there is still owed.
+// CompleteHistory is like History, but also returns an error if the vault of a former strand does not respond. Callers that total
+// the holder's earnings need that, because money earned through grants there is still owed.
 func (gr *Grants) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }
@@ -65,15 +65,14 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	return found, err
 }
 
-// The limits for mergeFormer. They are needed because a vault's claim about the previous vault is unverified.
+// These limit mergeFormer, because a vault's claim about the previous vault is unverified.
 const (
 	maxFormer      = 32
 	formerPatience = 10 * time.Second
 )
 
-// mergeFormer fetches the grants from the holder's former vaults, except those in asked. These are the vaults of past
-// strands, and the vaults that folders have moved from. A former vault may be permanently gone, so a failure is only a
-// warning.
+// mergeFormer fetches the grants from the holder's former vaults, skipping the providers in asked. Former vaults are those of
+// past strands, and those that folders have moved from. A former vault may be permanently gone, so a failure is only a warning.
 func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 	for range maxFormer {
 		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
@@ -128,8 +127,8 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 	return found, nil
 }
 
-// companiesNamed returns the companies whose name is word. It returns nil if word also matches a company identifier or
-// a grant ID, so that a company cannot hijack those through its name.
+// companiesNamed returns the companies whose name is word. It returns nil if word also matches a company identifier or a grant
+// ID, so that a company cannot impersonate either by choosing it as its name.
 func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 	for _, g := range all {
 		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {

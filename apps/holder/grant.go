@@ -24,7 +24,7 @@ type Grant struct {
 	Vault    string      `json:"vault"`   // the provider's name in the registry
 	Strands  []string    `json:"strands"` // strand names, or the path of a strand that the wallet does not know
 	Issued   time.Time   `json:"issued,omitzero"`
-	Expires  time.Time   `json:"expires,omitzero"` // zero, like Issued, for an opaque grant
+	Expires  time.Time   `json:"expires,omitzero"` // zero, like Issued, if the wallet knows only the grant's ID
 	Replaces grant.Name  `json:"replaces,omitzero"`
 	Shapes   []string    `json:"shapes,omitempty"`
 	Since    string      `json:"since,omitzero"`
@@ -38,15 +38,15 @@ type Grant struct {
 	key      jws.Multikey // the key that signed it
 	held     string       // the status that the vault reports: see lifecycle.Facts.Held
 	dropped  bool
-	revoking bool             // this device has started revoking it, in this command or in an earlier one that got no response
+	revoking bool             // this device has started revoking it, in this command or in an earlier, unanswered attempt
 	renewals []depositNote    // successors that this device has sent to the same vault
-	asked    *string          // first month of the approved request; "" for all months; nil if not recorded on this device
+	asked    *string          // first month of data in the approved request; "" for all months; nil if not recorded on this device
 	movable  bool             // another vault would accept a successor
-	receipts []*grant.Receipt // verified and sorted by seq; unless loaded is set, only ending receipts and new ones
+	receipts []*grant.Receipt // verified and sorted by Seq; unless loaded is set, only ending receipts and newly fetched ones
 	loaded   bool
 	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
 
-	unreadable bool   // the field grant holds at most an outline: see grant_unreadable.go
+	unreadable bool   // the grant field holds at most an outline: see grant_unreadable.go
 	suffix     string // its file's extension; empty means ".json"
 }
 
@@ -96,7 +96,7 @@ func (g *Grant) end() *grant.Receipt {
 	return nil
 }
 
-// placeOf returns a receipt's index in g.receipts, or the index at which to insert it.
+// receiptIndex returns a receipt's index in g.receipts, or the index at which to insert it.
 func (g *Grant) placeOf(r *grant.Receipt) (at int, found bool) {
 	return slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
 		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
@@ -124,7 +124,7 @@ func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, succe
 	return byName, successors
 }
 
-// Lines describes the grant for the user.
+// Lines returns a description of the grant for the user, as lines of text.
 func (g *Grant) Lines() []string {
 	if g.unreadable {
 		return []string{fmt.Sprintf("Grant %s to %s, at %s", g.Name, g.Company, g.Vault),

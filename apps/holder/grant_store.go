@@ -136,8 +136,8 @@ func (st *grantStore) open() error {
 	return nil
 }
 
-// add adds a new grant from a vault's listing. An opaque grant is not added to byName, where its unverified ID could
-// shadow a grant at another vault.
+// add adds a new grant from a vault's listing. An opaque grant (one known only by its ID) is not added to byName, where its
+// unverified ID could shadow a grant at another vault.
 func (st *grantStore) add(g *Grant) {
 	if g.opaque() {
 		st.list = append(st.list, g)

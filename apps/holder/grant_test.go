@@ -7,7 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A grant of links (attested facts, such as a phone number) must not read as if it gave away the whole strand of links.
+// The prompt for a grant of identity links (attested facts, such as a phone number) must not suggest that the company gets the
+// whole strand of links.
 func TestConsentTextForLinksNamesOnlyListedOnes(t *testing.T) {
 	for strand, want := range map[string]string{"health": "for your health at Vault.", LinksStrand: "for only what is listed"} {
 		linksOnly := strand == LinksStrand

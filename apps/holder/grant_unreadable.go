@@ -109,8 +109,8 @@ func (st *grantStore) parseListed(provider registry.ID, held vault.Held) (_ *Gra
 // grant is neither saved nor exported.
 func (g *Grant) opaque() bool { return g.unreadable && g.key == "" }
 
-// linkOpaque records an opaque grant as old's successor, based on old's ending receipt. An opaque grant does not say
-// which grant it replaces.
+// linkOpaque records an opaque grant as old's successor, if old's ending receipt names it. That is the only way to find out,
+// because the wallet cannot read which grant an opaque grant replaces.
 func (st *grantStore) linkOpaque(old *Grant) {
 	if old.opaque() { // a vault could otherwise create a cycle of opaque grants
 		return
@@ -146,8 +146,8 @@ func (g *Grant) unreadableStatus(now time.Time) string {
 	return statusUnreadable
 }
 
-// checkGranteesKnown returns an error for each opaque grant that may be in force and is not in found. Such a grant
-// could belong to any company.
+// checkCompaniesKnown returns an error for each opaque grant that may be in force and is not in found. The wallet cannot tell
+// which company such a grant belongs to.
 func checkGranteesKnown(grants, found []*Grant) (failed error) {
 	for _, g := range grants {
 		if g.opaque() && g.toRevoke() && !slices.Contains(found, g) {

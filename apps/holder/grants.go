@@ -29,7 +29,7 @@ type Grants struct {
 	latest    listing
 }
 
-// listing says which vault has listed its grants, and when.
+// listing records which vault's grants were fetched, and when.
 type listing struct {
 	provider registry.ID
 	at       time.Time
@@ -40,8 +40,8 @@ type listing struct {
 const listingLife = 2 * time.Second
 
 // List returns the holder's grants, oldest first, from the vaults' listings and the wallet directory. The error reports
-// unreachable vaults, whose grants have the status Unknown. It also reports if the registry could not supply all of the
-// holder's vaults.
+// unreachable vaults, whose grants have the status Unknown. It is also non-nil if the registry could not supply the full list of
+// the holder's vaults.
 func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
 	if err := gr.store.open(); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	}
 	ask(others)
 
-	for _, s := range gr.former.undone { // another device may have given or moved grants there
+	for _, s := range gr.former.undone { // another device may have issued or moved grants there
 		left = append(left, s.Provider)
 	}
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
@@ -98,8 +98,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
-// runsNoGate reports whether err means that the provider runs no gate, so that its strands were added by hand. If there
-// is any evidence that the holder has used a gate there, the gate counts as unreachable instead.
+// runsNoGate reports whether err means that the provider runs no gate, so that its strands were added manually. If there is any
+// evidence that the holder has used a gate there, the gate is treated as unreachable instead.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.met(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
@@ -141,8 +141,8 @@ func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
 }
 
-// merge fetches a vault's grant listing, and adds it to the store. If the vault lists an ended grant as live, merge
-// ends the grant again. It also completes unconfirmed revocations.
+// merge fetches a vault's grant listing, and adds it to the store. If the vault lists a grant as live that the wallet knows has
+// ended, merge ends the grant again. It also completes unconfirmed revocations.
 func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err
@@ -227,7 +227,7 @@ func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[gr
 	return g, true
 }
 
-// heldEnded replaces every status that a vault reports, other than live and paused.
+// heldEnded is the value of Grant.held for any status that a vault reports, other than live and paused.
 const heldEnded = "ended"
 
 // CheckCompanies verifies the companies of grants that have not ended, and updates the status of a grant whose company
@@ -290,7 +290,7 @@ func (gr *Grants) assess(g *Grant) {
 	}
 }
 
-// send deposits a grant at its gate, and saves it with the receipt.
+// send uploads a grant to its gate, and saves it with the receipt.
 func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	if err := g.checkReadable(); err != nil {
 		return err
@@ -307,7 +307,7 @@ func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	return gr.answered(ctx, g, vault.Live, r)
 }
 
-// answered verifies a gate's receipt for a grant, updates the grant's status, and saves it.
+// recordReceipt verifies a gate's receipt for a grant, updates the grant's status, and saves the grant.
 func (gr *Grants) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
 	_, err := gr.receipts.add(g, r)
 	if err == nil || status == vault.Live { // only a verified receipt ends a grant

@@ -65,7 +65,7 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// drop marks a grant as dropped, because its vault has lost it and rejects a new deposit. If the rejection names a
+// drop marks a grant as dropped, because its vault has lost it and refuses to store it again. If the rejection names a
 // successor's vault, drop first fetches that vault's grants.
 func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 	if e, ok := errors.AsType[*grant.Error](refusal); ok {
@@ -94,8 +94,8 @@ func (gr *Grants) mergeOnce(ctx context.Context, provider registry.ID) error {
 	return gr.merge(ctx, provider)
 }
 
-// endAgain ends a grant again that its vault still lists as live or paused, for example after a restore from a
-// snapshot. It does not prompt, and changes no other grant.
+// endAgain repeats the revocation or replacement of a grant that its vault still lists as live or paused, for example after a
+// restore from a snapshot. It does not prompt, and changes no other grant.
 func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
 	event := grant.EventRevoked
 	if end := g.end(); end != nil {

@@ -17,14 +17,14 @@ func (gr *Grants) HeldBy(ctx context.Context, company registry.ID) []*Grant {
 	return slices.DeleteFunc(gr.describe(ctx, own), func(g *Grant) bool { return !g.toRevoke() })
 }
 
-// ShortName is the number of characters shown of a grant ID. All grant IDs start with the same four characters.
+// ShortGrantIDLen is how many characters of a grant ID are shown. All grant IDs start with the same four characters.
 const ShortName = 12
 
-// mostBriefs is the maximum number of grants that Briefs lists.
+// maxSummaries is the maximum number of grants that SummarizeGrants lists.
 const mostBriefs = 10
 
-// Briefs returns an indented summary line for each of the newest grants, and a final line with the number of omitted
-// ones.
+// SummarizeGrants returns an indented summary line for each of the newest grants, and a final line with the number of omitted
+// grants.
 func Briefs(grants []*Grant) (lines []string) {
 	older := max(0, len(grants)-mostBriefs)
 	for _, g := range grants[older:] {
@@ -45,10 +45,10 @@ func Briefs(grants []*Grant) (lines []string) {
 	return lines
 }
 
-// hasAlready lists a company's existing grants, for the prompt about a new grant at this provider.
+// existingGrantLines lists a company's existing grants, for the prompt about a new grant at this provider.
 func (cs *Consent) hasAlready(ctx context.Context, company, provider registry.ID) []string {
 	if !cs.grants.listed[provider] {
-		_ = cs.grants.merge(ctx, provider) // if the vault fails, the deposit reports that later
+		_ = cs.grants.merge(ctx, provider) // if the vault fails, uploading the new grant reports that later
 	}
 	held := cs.grants.HeldBy(ctx, company)
 	if len(held) == 0 {

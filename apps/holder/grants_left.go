@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// formerPlaces tracks the vault folders that strands have moved out of. Their vaults may be permanently gone.
+// formerFolders tracks the vault folders that strands have moved out of. Their vaults may be permanently gone.
 type formerPlaces struct {
 	device *Device
 	record *record
 
-	left    []registry.Strand // left when this device moved a strand from a copy; this device must end their grants
-	arrived []registry.Strand // left in a move that the new gate lists as finished
-	undone  []registry.Strand // left when a recovery undid the operation that listed them
+	left    []registry.Strand // vacated when this device moved a strand using an export; this device must end their grants
+	arrived []registry.Strand // vacated by a move that the new gate lists as finished
+	undone  []registry.Strand // vacated when a recovery undid the operation that listed them
 }
 
 // leftFile is the content of left.json.
@@ -66,7 +66,8 @@ func (fp *formerPlaces) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }
 
-// undoneStrands returns the strands that only undone operations have listed, as long as a grant on them can be unexpired.
+// undoneStrands returns the strands that were listed only by undone operations. It omits operations so old that every grant on
+// their strands has expired.
 func (rec *record) undoneStrands() (list []registry.Strand) {
 	for _, o := range rec.operations {
 		if !o.Undone || o.Operation.Record == nil {
@@ -104,7 +105,7 @@ func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	}
 }
 
-// endLeft ends the grants on the folders that this device has left, if their vaults have responded.
+// endLeft ends the grants on the folders that this device has moved strands out of, if their vaults have responded.
 func (gr *Grants) endLeft(ctx context.Context) {
 	for _, g := range gr.store.list {
 		if !gr.former.toEnd(g) {
@@ -195,7 +196,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a successor whose predecessor ended without naming it. It also revokes all later successors.
+// endStray revokes a successor grant whose predecessor ended without naming it as the replacement. It also revokes all later
+// successors.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

@@ -29,8 +29,8 @@ func (dev *Device) readKeys(n walletdir.KeyNames) (k keys, err error) {
 	return k, nil
 }
 
-// list adds the keys to record r, unless r already has them. past holds the operations before r. The rotation key is
-// added with the lowest rank.
+// list adds the keys to record r, unless r already contains them. past holds the operations before r. The rotation key is added
+// with the lowest rank.
 func (k keys) list(r *registry.Record, past []registry.Accepted) error {
 	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
 		r.Rotation = append(r.Rotation, rotation)
@@ -50,7 +50,7 @@ func newKeys(dir wallet.Dir) (n walletdir.KeyNames, err error) {
 	for name, use := range map[*string]string{&n.Rotation: "rotation", &n.Grant: "grant", &n.Auth: "auth"} {
 		algorithm := jws.Ed25519
 		if use == "grant" {
-			algorithm = jws.ES256 // companies verify grants, and most JWT libraries refuse the alg Ed25519
+			algorithm = jws.ES256 // companies verify grants, and most JWT libraries reject the alg "Ed25519"
 		}
 		key, err := jws.GenerateKey(algorithm)
 		if err != nil {

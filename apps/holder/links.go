@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Where the holder's attestations are stored, and their limits (FORMAT.md, "Identity links").
+// The strand and file extension under which the holder's identity links are stored, and their limits (FORMAT.md, "Identity
+// links").
 const (
 	LinksStrand = "identity-links"
 
@@ -47,7 +48,7 @@ type Links struct {
 	vaults  *Vaults
 }
 
-// judge verifies an attestation in the same way as a company will, and returns it as a Link.
+// verify verifies an attestation in the same way as a company will, and returns it as a Link.
 func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
 	l := &Link{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
 		Status: vault.Live, Expires: time.Unix(a.Exp, 0).UTC(), attestation: a}
@@ -111,7 +112,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 	return list, nil
 }
 
-// WarnOfEnd prints a warning if a link has expired, or expires soon.
+// WarnIfExpiring prints a warning if a link has expired, or expires soon.
 func (ls *Links) WarnOfEnd(l *Link) {
 	left := l.Expires.Sub(ls.device.now())
 	verb := "ends"
@@ -124,7 +125,7 @@ func (ls *Links) WarnOfEnd(l *Link) {
 	}
 }
 
-// LinkPlace says where to create the strand for identity links, if it does not exist yet.
+// LinksVault specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
 type LinkPlace struct {
 	Provider   registry.ID // default: the provider of the holder's other strands
 	Invitation string
@@ -180,8 +181,8 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 		vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "application/" + grant.TypAttestation})
 }
 
-// Get obtains a link through the holder's login at an attestor, and stores it. kind may be empty if the attestor offers
-// only one kind. Get passes the login URL to open, and wait is the timeout for the login.
+// Obtain has the holder log in at an attestor, and stores the identity link that it issues. kind may be empty if the attestor
+// offers only one kind. Obtain passes the login URL to open, and wait is the timeout for the login.
 func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinkPlace, wait time.Duration,
 	open func(name, url string)) (*Link, error) {
 	p, err := ls.parties.party(ctx, id)

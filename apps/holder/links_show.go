@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Showing holds the holder's advance choices about the identity links that a request asks for.
+// LinkChoices holds the choices that the holder made in advance about the identity links that a company requests.
 type Showing struct {
 	Links  []string // names of the links to use; default: for each kind, the link that expires last
 	Claims []string // the optional claims that the holder agrees to disclose
@@ -70,14 +70,14 @@ func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 			continue
 		}
 
-		unfit := l.refusal
-		if unfit == nil {
-			unfit = want.Fits(l.attestation)
+		mismatch := l.refusal
+		if mismatch == nil {
+			mismatch = want.Fits(l.attestation)
 		}
-		if unfit == nil {
+		if mismatch == nil {
 			return l, nil
 		}
-		why += fmt.Sprintf(". The link of %s does not fit: %v", l.By, unfit)
+		why += fmt.Sprintf(". The link of %s does not fit: %v", l.By, mismatch)
 	}
 	return nil, advice.NoFittingLink.Of(registry.Errorf(registry.NotFound,
 		"the request asks for an identity link of the kind %s, and you have none that matches%s", want.Kind, why))
@@ -104,9 +104,9 @@ func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (cla
 	return claims, nil
 }
 
-// presentLinks returns the links for a grant's successor. These are the holder's current links from the same attestors,
-// with the same values. It fails with Conflict if a link has expired, was removed or has different values, since the
-// holder has not agreed to disclose new values.
+// currentLinks returns the identity links for a grant's successor. These are the holder's current links from the same attestors,
+// with the same values. It fails with Conflict if a link has expired, was removed or has different values, since the holder has
+// not agreed to disclose new values.
 func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
 	if old.grant.Links == nil {
 		return nil, nil
@@ -129,8 +129,7 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 	return texts, nil
 }
 
-// presentLink returns a currently valid link with the same attestor and values as shown, or the reason why there is
-// none.
+// currentLink returns a currently valid link with the same attestor and values as shown, or the reason why there is none.
 func presentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
 	why = "is removed"
 	for _, l := range kept {

@@ -29,7 +29,7 @@ type copier struct {
 	swapped    bool // the passport points to the target, so the holder's changes there must be kept
 	onlyCopies bool // before the swap: nothing but a move has written to the target
 	unchanged  bool // after the swap: the source has been frozen since it was compared
-	late       bool // an earlier command made the swap, so the holder may have deleted a missing copy
+	late       bool // an earlier command updated the passport, so the holder may have deleted a missing copy
 
 	copied map[string]version // by source file name; includes earlier attempts
 	missed []string           // source files that were listed but not found; this attempt only
@@ -41,7 +41,7 @@ type copier struct {
 	have     map[string]*vault.Item     // the target's files
 	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
 	damaged  []string                   // the source's files and folders that could not be copied
-	withheld []string                   // source files whose copies have disappeared, and were not copied again
+	withheld []string                   // source files whose copies have disappeared from the target, and were not copied again
 	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
 }
 
@@ -138,7 +138,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 }
 
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
-// last pass. Damaged files stay. A withheld file stays unless this device copied it: an earlier listing may have omitted the
+// last pass. Damaged files stay. A file in c.withheld stays unless this device copied it: an earlier listing may have omitted the
 // file, so that it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
@@ -157,7 +157,7 @@ func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	return files, left
 }
 
-// before copies one file to the target, if needed. It is used before the swap.
+// copyBeforeSwap copies one file to the target, if needed, while the passport still points to the source.
 func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	if c.have[f.Name] == nil {
 		return true, c.copy(ctx, f, f.Name)
@@ -183,14 +183,14 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	return true, c.copy(ctx, f, f.Name)
 }
 
-// after copies one file to the target, if needed. It is used after the swap, when the holder may have changed or
-// deleted the target's copy.
+// copyAfterSwap copies one file to the target, if needed, once the passport points to the target. By then the holder may have
+// changed or deleted the target's copy.
 func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	want, there, err := c.digests(ctx, f)
 	if err != nil || there == want {
 		return false, err
 	}
-	if hers, err := c.replacedByHer(ctx, f, want); hers || err != nil {
+	if replaced, err := c.replacedByHer(ctx, f, want); replaced || err != nil {
 		return false, err
 	}
 
@@ -198,7 +198,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	copiedBefore := was == want || c.unchanged && was == ""
 	if there == "" && !f.Damaged && copiedBefore {
 		if c.late {
-			// Another device may have left the file out, because only its download showed that it is corrupt.
+			// Another device may have skipped the file because it is corrupt, which only a download reveals.
 			if _, err := c.source.readDigest(ctx, f); err != nil {
 				return false, vanished(err)
 			}
@@ -224,14 +224,14 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	return true, c.copy(ctx, f, other)
 }
 
-// replacedByHer reports whether the holder has deleted or overwritten this version at the target, as shown by the
-// target's trash. Without that evidence, the target may have lost the copy.
+// replacedByHolder reports whether the holder has deleted or overwritten this version at the target, as shown by the target's
+// trash. Without that evidence, the target may have lost the copy.
 func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (bool, error) {
 	noted := c.copied[f.Name].SHA256 == want
 	if !noted && !c.unchanged {
 		return false, nil
 	}
-	// The move itself has deleted the copy if an upstream has omitted the file from a listing.
+	// An upstream can omit a file from a listing. The move itself then deletes the copy, so the trash proves nothing.
 	if keepsNoDeleted(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}
@@ -246,7 +246,7 @@ func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (
 	}), nil
 }
 
-// differences returns the names of the source's files that the target lacks, or has with other content.
+// differences returns the names of the source's files that are missing or different at the target.
 func (c *copier) differences(ctx context.Context) (names []string, _ error) {
 	files, err := c.list(ctx)
 	if err != nil {
@@ -273,7 +273,7 @@ const unreadable = "unreadable"
 // neverCopied is the placeholder digest recorded for a file that was corrupt at the source.
 const neverCopied = "none"
 
-// errVanished says that the source no longer has a file that it has listed.
+// errVanished means that a file in the source's listing no longer exists.
 var errVanished = errors.New("the file was listed at the old vault, but is no longer there")
 
 func vanished(err error) error {
@@ -299,7 +299,7 @@ func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string,
 	return want, there, err
 }
 
-// there returns the digest of the target's file with this name, or "" if it has none.
+// targetDigest returns the digest of the target's file with this name, or "" if there is no such file.
 func (c *copier) there(ctx context.Context, name string) (string, error) {
 	f := c.have[name]
 	if f == nil {

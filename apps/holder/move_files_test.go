@@ -65,7 +65,7 @@ func (m moveFixture) remove(from folder, name string) {
 	rogue.Must(0, from.Delete(m.t.Context(), from.path, name))
 }
 
-// damage deletes a file's content from the gate's storage, and lets the gate notice.
+// damage deletes a file's content from the gate's storage, and runs the gate's integrity check to detect that.
 func (m moveFixture) damage(in folder, name string) {
 	response := rogue.Must(in.Get(m.t.Context(), in.path, name))
 	response.Body.Close()
@@ -75,14 +75,14 @@ func (m moveFixture) damage(in folder, name string) {
 	rogue.Must(0, m.gate.Gate.Scrub(m.t.Context()))
 }
 
-// copyAndWant makes one attempt to copy, and expects these contents at the target, by file name.
+// copyAndWant makes one copy attempt, and checks that the target's contents equal want, by file name.
 func (m moveFixture) copyAndWant(want map[string]string) {
 	m.t.Helper()
 	ctx := m.t.Context()
 	if err := m.untilEqual(ctx); err != nil {
 		m.t.Fatalf("copying: got %v, want success", err)
 	}
-	m.sent = nil // the next attempt is another command
+	m.sent = nil // the next attempt simulates a new command
 
 	got := map[string]string{}
 	for _, file := range rogue.Must(m.target.files(ctx)) {
@@ -110,7 +110,8 @@ func TestMoveDeletesOnlyItsOwnCopies(t *testing.T) {
 	})
 }
 
-// The source shows damage, so it may have lost "f". Its last version is unreadable, so the copy must not pass for current.
+// The source reports damage, so it may have lost "f". The last version of "f" is unreadable, so the older copy at the target must
+// not be presented as current.
 func TestMoveRenamesOutdatedCopyIfLastVersionIsDamaged(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.put(m.source, "other", "damaged too")

@@ -27,16 +27,16 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// carelessUpstream is a storage server in memory that follows docs/apps/upstream.md, apart from random mistakes. It makes none in
-// the gate's scratch folder, since the gate's test would otherwise stop every move.
+// faultyUpstream is an in-memory storage server that follows docs/apps/upstream.md, apart from random faults. It injects none in
+// the gate's scratch folder, since the gate's contract test would otherwise block every move.
 type carelessUpstream struct {
 	mu        sync.Mutex
 	random    *rand.Rand
 	files     map[string]string // by path
-	recursive bool              // DELETE removes a folder with its contents, in place of a 409
-	lasting   map[string]bool   // by mistake and path: whether the server always makes it
-	always    float64           // the share of paths with a lasting mistake
-	sometimes float64           // the chance of each mistake in any other response
+	recursive bool              // DELETE removes a folder with its contents, instead of returning 409
+	lasting   map[string]bool   // by fault + path: whether that fault is permanent
+	always    float64           // the fraction of paths with a permanent fault
+	sometimes float64           // the probability of each fault in any other response
 }
 
 func (u *carelessUpstream) errs(mistake, path string) bool {
@@ -103,7 +103,7 @@ func (u *carelessUpstream) list(w http.ResponseWriter, dir string, children []st
 	_ = json.MarshalWrite(w, map[string]any{"contains": contains})
 }
 
-// repair ends the mistakes, and returns the files.
+// repair stops injecting faults, and returns the stored files.
 func (u *carelessUpstream) repair() map[string]string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -156,7 +156,7 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 	from.Path = rogue.Must(old.Gate.AddPlace(ctx, anna.ID, from.ID, oldFolder)).Path
 	to := registry.Strand{ID: from.ID, Provider: next.ID, Path: rogue.Must(anna.At(next).Place(ctx, from.ID, "")).Path}
 
-	// The holder types the command again after each failure, and in the end adds --abandon.
+	// The holder repeats the command after each failure, and eventually adds --abandon.
 	source := folder{Session: anna.At(old), strand: from.ID, path: from.Path, vault: "old"}
 	target := folder{Session: anna.At(next), strand: to.ID, path: to.Path, vault: "next"}
 	m := &move{from: from, to: to, unnoted: true, copier: &copier{device: &Device{Wallet: &wallet.Wallet{Say: t.Logf}},
@@ -178,7 +178,7 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 		t.Errorf("at a correct upstream, the move ends with %v and leaves %q", err, left)
 	}
 
-	// A month later, the place's row is purged.
+	// A month later, the folder's row is purged.
 	w.Pass(30 * 24 * time.Hour)
 	rogue.Must(0, old.Gate.Sweep(ctx))
 	bob := w.Passport().ID
@@ -195,7 +195,7 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 	rogue.Must(old.Gate.AddPlace(ctx, bob, "purchases", oldFolder))
 }
 
-// attempt runs the steps of one command that copy and delete files.
+// attempt runs the copy and delete steps of one move command.
 func (m *move) attempt(ctx context.Context, o MoveOptions) error {
 	m.sent = nil
 	m.missed = nil

@@ -14,26 +14,26 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// NewSheet is a recovery sheet that is to replace the passport's. It is saved before anything is signed, and a repeated
-// command reads it back, so the passport never depends on a key that exists only in memory.
+// NewSheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed, and a
+// repeated command reads it back, so the passport never depends on a key that exists only in memory.
 type NewSheet struct {
 	File  string                  // for messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon allows this sheet although a restore of the registry has lost another new one.
+	// Abandon allows this sheet even if a registry restore has lost an earlier replacement that used a different sheet.
 	Abandon bool
 
 	paper   sheet.Sheet
 	key     jws.PrivateKey
-	written bool // by this command
+	written bool // this command has written File
 	settled bool // the passport lists the key, or the key was refused
 }
 
-// Unconfirmed reports whether File has a sheet that is not known to work. The holder must then be warned.
+// Unconfirmed reports whether File contains a sheet that is not known to work. The holder must then be warned.
 func (n *NewSheet) Unconfirmed() bool { return (n.Saved != nil || n.written) && !n.settled }
 
-// Replaced is the result of replacing a recovery sheet.
+// SheetReplacement is the result of replacing a recovery sheet.
 type Replaced struct {
 	File    string    `json:"file"`
 	FinalAt time.Time `json:"finalAt,omitzero"` // until then, a stronger key can undo the replacement
@@ -60,8 +60,8 @@ func (n *NewSheet) open(rec *record) (err error) {
 	return n.checkUnused(rec)
 }
 
-// checkUnused refuses an earlier sheet of the passport, which a mix-up of file names would bring back. It accepts the current
-// sheet, for a repeated command, and a sheet that a restore of the registry has lost.
+// checkUnused rejects one of the passport's earlier sheets, which a mix-up of file names would reinstate. It accepts the current
+// sheet, so that the command can be repeated, and a sheet that a registry restore has lost.
 func (n *NewSheet) checkUnused(rec *record) error {
 	key := n.multikey()
 	if rec.current.Rotation[0] == key {
@@ -78,7 +78,8 @@ func (n *NewSheet) checkUnused(rec *record) error {
 	return nil
 }
 
-// checkRepeatsLost refuses a third sheet after a restore of the registry has lost the second.
+// checkRepeatsLost applies if a registry restore has lost an earlier replacement of the sheet. It then rejects any sheet other
+// than the lost replacement, unless n.Abandon is set.
 func (n *NewSheet) checkRepeatsLost(rec *record) error {
 	lost := walletdir.LostFirstKey(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
@@ -100,7 +101,7 @@ func (n *NewSheet) refuse(reason string) error {
 	return advice.NewSheetUsed.Of(invalid("%s %s", n.File, reason))
 }
 
-// replaces reports whether the sheet has taken the place of the key old in a record.
+// replaces reports whether record r lists this sheet as its strongest key, and no longer lists the key old.
 func (n *NewSheet) replaces(old jws.Multikey, r *registry.Record) bool {
 	return r.Rotation[0] == n.multikey() && !r.Entitled(old)
 }
@@ -119,7 +120,7 @@ func (n *NewSheet) keep(dev *Device) error {
 	return nil
 }
 
-// confirm checks that the passport has the sheet, and says whether that is final.
+// confirm checks that the passport lists the sheet's key, and tells the user whether the change is final.
 func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 	history := rec.replay
 	if rec.current.Rotation[0] != n.multikey() {
@@ -131,7 +132,8 @@ func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 		return o.Operation.Record != nil && o.Operation.Record.Entitled(n.multikey())
 	})
 
-	// This is the passport's FinalAt, without the later operations: undoing only those leaves the sheet in place.
+	// Compute the passport's FinalAt, but ignore operations after the one that listed the sheet: undoing only those leaves the
+	// sheet in place.
 	done := &Replaced{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {
@@ -152,7 +154,7 @@ func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 	return done, nil
 }
 
-// checkActive fails if the passport accepts no update.
+// checkActive returns an error if the passport cannot be updated, because it is closed or moving to another country.
 func checkActive(history *registry.Replay) error {
 	switch lineage := history.Lineage(); {
 	case lineage.Status != registry.Active:
@@ -164,8 +166,8 @@ func checkActive(history *registry.Replay) error {
 	return nil
 }
 
-// ReplaceLostSheet signs a new sheet into the passport with this device's key. All other keys stay. The lost sheet can undo
-// that within the recovery window.
+// ReplaceLostSheet replaces the passport's recovery key with a new sheet's key, signing with this device's key. All other keys
+// stay. Anyone who has the lost sheet can undo the change within the recovery window.
 func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*Replaced, error) {
 	rec, err := dev.newRecord()
 	if err != nil {
@@ -192,10 +194,10 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*Repla
 	return done, dev.noteNewSheet("")
 }
 
-// noteNewSheet stores the key of an unfinished replacement. Only this note tells a repeated command from one that names the
-// lost sheet's own file.
+// noteNewSheet saves the key of an unfinished sheet replacement in owner.json. That is the only way to distinguish a repeated
+// command from one that was mistakenly given the file of the sheet being replaced.
 func (dev *Device) noteNewSheet(key jws.Multikey) error {
-	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // dev.Owner may have this command's --registry
+	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // reread, because this command's --registry flag may have changed dev.Owner
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ type parties struct {
 	proving   map[registry.ID]*pending[grant.Party] // see OpenFor
 	companies map[registry.ID]string                // company names that were saved with the grants
 
-	// These fields are set only with Device.Revoking.
+	// These fields are set only with Device.RevokeOnly.
 	untimely map[registry.ID]error // why a proof is usable only for revoking
 	unsure   error                 // set if a proof is too old even by its registry's clock; its kind is Unavailable
 }
@@ -51,7 +51,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 	return p, nil
 }
 
-// homeOf returns a client for the registry of an organisation. An organisation never leaves the country of its identifier.
+// homeOf returns a client for an organisation's registry. An organisation always stays in the country that its identifier names.
 func homeOf(ctx context.Context, at *client.Client, id registry.ID) (*client.Client, error) {
 	about, err := at.Registry(ctx)
 	if err != nil || about.Country == id.Country() {
@@ -60,8 +60,8 @@ func homeOf(ctx context.Context, at *client.Client, id registry.ID) (*client.Cli
 	return at.Home(ctx, id)
 }
 
-// prove fetches and verifies an organisation's record, starting at the registry at. It is safe for concurrent use
-// unless the device is Revoking.
+// prove fetches and verifies an organisation's record, starting at the registry at. It is safe for concurrent use unless
+// Device.RevokeOnly is set.
 func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID) (p grant.Party, err error) {
 	home, err := homeOf(ctx, at, id)
 	if err != nil {
@@ -161,7 +161,7 @@ func (ps *parties) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, 
 	return t, wallet.ErrNoTrust
 }
 
-// nameOf returns the name that the registry has for an organisation, or else its identifier.
+// nameOf returns an organisation's registered name, or its identifier if the name is unavailable.
 func (ps *parties) nameOf(ctx context.Context, id registry.ID) string {
 	if id != grant.Anyone {
 		if p, err := ps.party(ctx, id); err == nil && p.Record != nil {
@@ -188,7 +188,7 @@ func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slice
 
 // inventory returns the wallet's inventory of strands for a history from record.history.
 func (ps *parties) inventory(ctx context.Context, history *registry.Replay) *walletdir.Inventory {
-	inv, _ := walletdir.NewInventory(history, ps.device.Wallet.Dir) // record.history has reported that error
+	inv, _ := walletdir.NewInventory(history, ps.device.Wallet.Dir) // record.history has already reported this error
 	inv.Name = func(provider registry.ID) string { return ps.nameOf(ctx, provider) }
 	return inv
 }
@@ -207,7 +207,7 @@ func (ps *parties) shownLines(c *grant.Content) (lines []string) {
 	return lines
 }
 
-// judged returns an organisation's record if it has already been proved, and otherwise nil.
+// provedParty returns an organisation's record if it has already been proved, and otherwise nil.
 func (ps *parties) judged(id registry.ID) *grant.Party {
 	if p, ok := ps.proved[id]; ok && p.Unproved == nil {
 		return &p

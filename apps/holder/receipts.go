@@ -34,7 +34,7 @@ type Owed struct {
 	Currency string     `json:"currency"`
 }
 
-// Checked holds the receipts of some grants, oldest first, and the amounts owed under them.
+// ReceiptReport holds the verified receipts of some grants, oldest first, and the amounts owed under those grants.
 type Checked struct {
 	Receipts []Receipt `json:"receipts"`
 	Owed     []Owed    `json:"owed"`
@@ -133,11 +133,11 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	}
 
 	for _, g := range grants { // a vault may forget an ended grant entirely, but must not drop single receipts
-		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
-		if g.Provider == provider && g.held != lifecycle.Missing && hidden >= 0 {
+		omitted := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
+		if g.Provider == provider && g.held != lifecycle.Missing && omitted >= 0 {
 			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: the vault was restored from a backup, "+
 				"or is hiding the receipt. This wallet keeps its own copy",
-				rc.parties.nameOf(ctx, provider), g.receipts[hidden].Seq, g.Name)
+				rc.parties.nameOf(ctx, provider), g.receipts[omitted].Seq, g.Name)
 		}
 	}
 	return faults

@@ -20,15 +20,16 @@ func receiptAfter(prev, seq uint64, event grant.Event) *grant.Receipt {
 	}
 }
 
-// A gap in a grant's receipts may hide an access. It is only a warning if the vault has lost the receipts, or cannot be asked.
+// A gap in a grant's receipts may hide an access, so it is an error. It is only a warning if the vault has lost the receipts, or
+// is unreachable.
 func TestReceiptGapIsFaultUnlessExplained(t *testing.T) {
 	granted := &grant.Receipt{Name: "0", ReceiptContent: grant.ReceiptContent{Event: grant.EventGranted}}
 	read1 := receiptAfter(0, 1, grant.EventRead)
 	read2 := receiptAfter(1, 2, grant.EventRead)
 	revoked1 := receiptAfter(0, 1, grant.EventRevoked)
 
-	// The receipt of a restore names the last receipt in the backup. So a restore to 0 explains the loss of 1, but one to 2
-	// does not.
+	// A "restored" receipt names the last receipt in the backup. So a restore to receipt 0 explains the loss of receipt 1, but a
+	// restore to receipt 2 does not.
 	restoredTo0 := receiptAfter(0, 9, grant.EventRestored)
 	restoredTo2 := receiptAfter(2, 9, grant.EventRestored)
 

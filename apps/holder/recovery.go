@@ -18,29 +18,30 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// Claim holds the inputs for recovering an existing passport into a wallet.
+// RecoverOptions holds the inputs for recovering an existing passport into a wallet.
 type Claim struct {
 	Passport registry.ID
 
-	// Key returns the key to sign with. among has every rotation key that the passport ever had.
+	// Key returns the key to sign with. among lists every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
-	// Choose returns the changes to undo. The earlier ones become final. Choose is not called if nothing can be undone.
+	// Choose decides which of the recent changes to undo. Changes before those become final. Choose is not called if nothing can
+	// be undone.
 	Choose func([]Change) (Undo, error)
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
-	// NewSheet, if set, takes the place of Key and of all stronger keys. KeepKeys must be false.
+	// NewSheet, if set, replaces the key that Key returns, and all stronger keys. KeepKeys must be false.
 	NewSheet *NewSheet
 }
 
-// Undo is the holder's decision about the recent changes.
+// UndoChoice is the holder's decision about which recent changes a recovery undoes.
 type Undo struct {
 	From  registry.OpID // this change and all later ones are undone; "" keeps them all
-	Theft bool          // somebody else made it, so all other devices lose their keys
+	Theft bool          // somebody else made that change, so all other devices lose their keys
 }
 
-// Change is an operation that the recovery key can undo.
+// UndoableChange is an operation that the recovery key can undo.
 type Change struct {
 	Op      registry.OpID
 	Time    time.Time
@@ -48,7 +49,7 @@ type Change struct {
 	Effects walletdir.Effects
 }
 
-// Recovered is the result of Recover.
+// RecoverResult is the result of Recover.
 type Recovered struct {
 	ID      registry.ID   `json:"id"`
 	Undone  registry.OpID `json:"undone,omitzero"` // the first operation that was undone
@@ -56,7 +57,7 @@ type Recovered struct {
 	Grants  []*Grant      `json:"grants"` // the grants that have not ended
 
 	NewSheet     *Replaced      `json:"newSheet,omitzero"`
-	StrongerKeys []jws.Multikey `json:"strongerKeys,omitzero"` // they outrank the key that signed, and can undo the recovery
+	StrongerKeys []jws.Multikey `json:"strongerKeys,omitzero"` // keys that outrank the signing key, and can undo the recovery
 
 	Incomplete bool `json:"incomplete,omitzero"` // a check has failed, so grants or unfinished moves may be missing
 }
@@ -74,9 +75,9 @@ type Recovery struct {
 	successors  *Successors
 }
 
-// Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's
-// strands. After an undo, it brings their folders back. Call Recovery.Review next.
-// It signs in at each vault, which makes the vault forget the removed keys.
+// Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If the
+// recovery undoes changes, it also restores the folders of the strands that return. It signs in at each vault, so that the vault
+// stops accepting the removed keys. Call Recovery.ReviewGrants next.
 func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
 		return nil, Recovered{}, advice.DirectoryTaken.Of(invalid("the wallet directory %s belongs to another passport, %s",
@@ -117,7 +118,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	}
 	re.record.keys = fresh
 	err = re.record.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
-		re.record.keys = fresh // an earlier draft may have chosen the present keys
+		re.record.keys = fresh // an earlier draft may have chosen the device's existing keys
 		d, err := re.draft(ctx, history, key, r)
 		if err == nil {
 			done.Undone = d.Undo
@@ -223,7 +224,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	return d, re.device.Preview(inv.Would(d.Content))
 }
 
-// keepPresentKeys chooses this device's present keys instead of new ones, if record still lists the device. Otherwise each undo
+// keepPresentKeys reuses this device's existing keys instead of new ones, if record still lists the device. Otherwise each undo
 // of the holder's own mistake would use up one of the passport's five rotation keys.
 func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	if re.device.Owner.Keys.Rotation == "" {
@@ -261,7 +262,7 @@ func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list
 	history := inv.History
 	for _, s := range able {
 		op := history.Operations()[s.Seq].Operation
-		before, _ := history.RecordAt(s.Base) // Undoable has read it
+		before, _ := history.RecordAt(s.Base) // cannot fail: wallet.Undoable has already read this record
 		after := cmp.Or(op.Record, before)
 
 		var did []string
@@ -283,9 +284,9 @@ func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list
 	return list
 }
 
-// Review reviews the grants that a removed key has signed. If ask is true, the holder decides for each grant whether to
-// reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed
-// any of them. Review returns the grants that have not ended.
+// ReviewGrants handles the grants that a removed key has signed. If ask is true, the holder decides for each grant whether to
+// reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed any of
+// them. ReviewGrants returns the grants that have not ended.
 func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant
@@ -308,8 +309,8 @@ func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 	return left, unreached
 }
 
-// CanKeep reports whether the passport still lists a grant's strands at its vault. It does not after a recovery has undone
-// their move, and the vault would then refuse a successor.
+// CanReissue reports whether the passport still lists a grant's strands at the grant's vault. That is false after a recovery has
+// undone their move to that vault, which would then reject a successor.
 func (re *Recovery) CanKeep(g *Grant) bool {
 	if re.record.unsure != nil { // only the vault can tell
 		return true

@@ -11,10 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// This file has the steps that a recovery takes if it also replaces the sheet. old is always the key of the old sheet.
+// This file holds the extra steps of a recovery that also replaces the recovery sheet. The parameter old is always the old
+// sheet's key.
 
-// deviceKeys returns the keys that the recovery lists. They are new, unless the command repeats a finished replacement. next may
-// be nil.
+// deviceKeys returns the device keys that the recovery adds to the passport. They are new, unless the command repeats a finished
+// sheet replacement. next may be nil.
 func (re *Recovery) deviceKeys(old jws.Multikey, next *NewSheet) (keys, error) {
 	dev := re.device
 	if next == nil {
@@ -44,7 +45,8 @@ func replacedElsewhere(next *NewSheet) error {
 		invalid("the sheet in %s has replaced this one already, but the passport does not list this device", next.File))
 }
 
-// checkReplacement comes before the review of the changes. It returns errDone if an earlier run has replaced the sheet.
+// checkReplacement validates the new sheet before the holder reviews the recent changes. It returns errDone if an earlier run has
+// already replaced the sheet.
 func (re *Recovery) checkReplacement(history *registry.Replay, old jws.Multikey, next *NewSheet) error {
 	if next.replaces(old, re.record.current) {
 		if !re.record.current.Entitled(re.record.keys.rotation.Public().Multikey()) {
@@ -74,10 +76,11 @@ func (re *Recovery) approveReplacement(inv *walletdir.Inventory, d *wallet.Draft
 	return next.keep(re.device)
 }
 
-// finishReplacement reports the replacement.
+// finishReplacement confirms that the sheet was replaced, and returns the result.
 //
-// A sheet that existed before this run may repeat a replacement that a restore has lost. Gates that saw the lost one reject the
-// passport until the new sheet has signed, so it signs an update that changes nothing.
+// If the new sheet's file existed before this run, the run may be repeating a replacement that a registry restore has lost. Gates
+// that saw the lost replacement reject the passport until the new sheet has signed an operation. So finishReplacement signs a
+// no-op update with it.
 func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *NewSheet) (*Replaced, error) {
 	done, err := next.confirm(re.record)
 	if err != nil || next.Saved == nil || !re.mayBeRestored(ctx) {
@@ -85,7 +88,7 @@ func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, nex
 	}
 
 	return done, re.record.change(ctx, next.key, func(history *registry.Replay) (*wallet.Draft, error) {
-		// After any later operation, the sheet's signature would make that final without a review.
+		// Do not sign if another key has signed since: the sheet's signature would make that operation final without a review.
 		operations := history.Operations()
 		if operations[len(operations)-1].Operation.Signer != old {
 			return nil, errDone
@@ -95,12 +98,13 @@ func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, nex
 	})
 }
 
-// mayBeRestored is false if a proof shows that the registry still has its first log.
+// mayBeRestored reports whether the registry may have been restored from a backup. It is false only if a proof shows that the
+// registry is still on its first timeline.
 func (re *Recovery) mayBeRestored(ctx context.Context) bool {
-	t, _ := re.device.Wallet.Prove(ctx, re.device.Client, re.device.Owner.Passport) // after a loss, it has an answer and an error
+	t, _ := re.device.Wallet.Prove(ctx, re.device.Client, re.device.Owner.Passport) // t.Answer is set even with a loss error
 	if t.Answer == nil {
 		return true
 	}
-	_, epoch := proof.SplitOrigin(t.Answer.Origin)
-	return epoch != 0
+	_, timelineNumber := proof.SplitOrigin(t.Answer.Origin)
+	return timelineNumber != 0
 }

@@ -34,7 +34,7 @@ func (st *grantStore) renewing(g *Grant) bool {
 	return false
 }
 
-// toRevoke reports whether revoking g with its renewals in flight would change anything.
+// toRevoke reports whether revoking g, together with its in-flight renewals, would change anything.
 func (st *grantStore) toRevoke(g *Grant) bool { return g.toRevoke() || st.renewing(g) }
 
 // cancelRenewals adds the renewals in flight to the store as grants to revoke, and returns them.
@@ -47,8 +47,8 @@ func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 	return cancelled
 }
 
-// send deposits g as the successor of old. If an equivalent renewal is in flight, it resends that one instead. It
-// returns the grant that it sent, even on error.
+// send uploads g as the successor of old. If an equivalent renewal is in flight, it resends that renewal instead. It returns the
+// grant that it sent, even on error.
 func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
 	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
 		return g, su.grants.send(ctx, g)

@@ -34,8 +34,8 @@ func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 	return nil
 }
 
-// warnOfAbsent warns about files of the copy that a strand lacks after its move. It does not upload them, since the
-// holder may have deleted them.
+// warnOfAbsent warns about files that are in the exported copy, but missing from a strand that has already moved. It does not
+// upload them, since the holder may have deleted them.
 func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 	if err := r.listTarget(ctx); err != nil {
 		return err
@@ -54,8 +54,8 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 	return nil
 }
 
-// lacking returns the name under which to upload a file, or "" if it is already stored. It never overwrites a
-// different, intact file with the same name, because an interrupted move may have copied a newer version.
+// uploadName returns the name under which to upload a file, or "" if it is already stored. It never overwrites a different,
+// intact file with the same name, because an interrupted move may have copied a newer version.
 func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ error) {
 	for _, as := range []string{f.Name, conflictName(f.Name, f.SHA256)} {
 		there, err := r.there(ctx, as)

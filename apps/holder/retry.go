@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Persist retries try while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
-// Sessions already retry all requests except uploads, whose content only the caller can read again.
+// RetryTemporary calls try again while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
+// Callers need it only for uploads: sessions retry all other requests, but only the caller can read an upload's content again.
 func (dev *Device) Persist(ctx context.Context, try func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {
@@ -23,7 +23,7 @@ func (dev *Device) Persist(ctx context.Context, try func() error) error {
 		if !ok || !vault.Temporary(refusal) {
 			return false, 0
 		}
-		if refusal.Reason == vault.RateLimited { // only a rate limit is waited out for longer than Retry
+		if refusal.Reason == vault.RateLimited { // only a rate limit is retried for longer than RetryTimeout
 			return true, max(refusal.RetryAfter, time.Second)
 		}
 		return refusal.RetryAfter > 0 && time.Since(began)+refusal.RetryAfter <= dev.Retry, refusal.RetryAfter
@@ -31,7 +31,7 @@ func (dev *Device) Persist(ctx context.Context, try func() error) error {
 	return retry.Run(ctx, retry.Policy{For: max(dev.Retry, dev.StallLimit), If: temporary}, try)
 }
 
-// retrying is an http.RoundTripper that retries like Device.Persist, if the request's body can be replayed.
+// retrying is an http.RoundTripper that retries like Device.RetryTemporary, if the request's body can be replayed.
 type retrying struct {
 	next   http.RoundTripper
 	device *Device
@@ -61,7 +61,7 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 
 	var inDoubt bool
 
-	// The caller gets the last try's answer and err, so Persist sees only the statuses that it may wait out.
+	// The caller gets the last attempt's response and error, so the callback returns an error only for the retryable statuses.
 	_ = t.device.Persist(r.Context(), func() error {
 		if answer != nil {
 			answer.Body.Close()

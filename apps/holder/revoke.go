@@ -22,12 +22,12 @@ type Revocations struct {
 	store  *grantStore
 	grants *Grants
 
-	// awaitsVault is set if a revocation must fail while the gate has lost the holder. It is not set while the strand leaves
-	// the passport, which ends the grant's access anyway.
+	// awaitsVault makes a revocation fail while the gate has lost all of the holder's data (see checkVaultKnowsHolder). It is not
+	// set when the strand is being removed from the passport, because that ends the grant's access anyway.
 	awaitsVault bool
 }
 
-// awaitingVault returns a copy of rv for a revocation that leaves the strand in the passport.
+// awaitingVault returns a copy of rv with awaitsVault set. Use it for a revocation that leaves the strand in the passport.
 func (rv *Revocations) awaitingVault() *Revocations {
 	other := *rv
 	other.awaitsVault = true
@@ -62,10 +62,10 @@ func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Gra
 	return failed
 }
 
-// revokeLine ends a grant and its whole chain of successors.
+// revokeChain ends a grant and its whole chain of successors.
 func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
-		err := rv.end(ctx, line[0]) // the call to successors below handles its renewals in flight
+		err := rv.end(ctx, line[0]) // rv.successors, below, handles its in-flight renewals
 		if err == nil {
 			ended = append(ended, line[0])
 		}
@@ -116,8 +116,8 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end for each grant, and stops at the first error. It continues after a missing receipt, since the other
-// grants must end too. Missing receipts are returned only if there is no other error.
+// endEach calls end for each grant, and stops at the first error. The exception is an error for which LacksOnlyReceipt is true:
+// endEach then continues, since the other grants must end too. Such errors are returned only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)
@@ -129,8 +129,8 @@ func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	return missing
 }
 
-// end revokes a single grant, for revokeOne and revokeLine. If the gate does not respond, the revocation is completed
-// when the vault's grants are next listed.
+// end revokes a single grant, for revokeOne and revokeChain. If the gate does not respond, the revocation is completed when the
+// vault's grants are next listed.
 func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
@@ -179,9 +179,8 @@ func missingReceipt(g *Grant, refusal error) error {
 	return &grant.Error{Reason: grant.ReasonOf(refusal), Detail: detail, Ended: true}
 }
 
-// endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate deposits it
-// again first. If the gate rejects that deposit, the wallet drops the grant. That is safe, because only the holder can
-// deposit it.
+// endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate uploads it again first.
+// If the gate rejects that upload, the wallet drops the grant. That is safe, because only the holder can upload a grant.
 func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
 	s, err := rv.gates.session(ctx, g.Provider)
 	if err != nil {
@@ -220,8 +219,8 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 	return rv.grants.answered(ctx, g, string(r.Event), r)
 }
 
-// checkVaultKnowsHolder fails if a gate has none of the holder's folders, while the grant could still work there. Such a
-// gate may have started before its disk was mounted, and would honour the grant again afterwards.
+// checkVaultKnowsHolder returns an error if the gate has none of the holder's folders, although the grant could still work there.
+// Such a gate may have started before its disk was mounted, and would honour the grant again afterwards.
 func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) error {
 	listsStrand := slices.ContainsFunc(rv.record.strands(), func(d registry.Disclosure) bool { return g.names(d.Strand) })
 	if !rv.awaitsVault || !listsStrand || g.Status == string(grant.KeyGone) || g.expired(rv.device.now()) {
@@ -235,7 +234,7 @@ func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) erro
 	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but they may be restored there with their grants", g.Vault)
 }
 
-// OfStrand revokes the grants on the first current strand that matches pick, if any. Call it before removing the
+// RevokeStrandGrants revokes the grants on the first current strand that matches pick, if any. Call it before removing the
 // strand, because a recovery that restores the strand would otherwise reactivate its grants.
 func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosure) bool) error {
 	strands := rv.record.strands()
@@ -247,8 +246,8 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 	return rv.revokeOn(ctx, strands[at].Strand, func(*Grant) bool { return true })
 }
 
-// openOn revokes the open grants of a strand whose visibility changes. An open grant does nothing while its strand is private,
-// so it would otherwise show the private files to everybody as soon as the strand is listed again.
+// revokeOpenGrants revokes the open grants on a strand whose visibility is changing. An open grant has no effect while its strand
+// is private. If it were kept, it would expose the private files to everybody as soon as the strand became public again.
 func (rv *Revocations) openOn(ctx context.Context, s registry.Strand) error {
 	return rv.awaitingVault().revokeOn(ctx, s, func(g *Grant) bool { return g.Grantee == grant.Anyone })
 }
@@ -271,7 +270,7 @@ func (rv *Revocations) revokeOn(ctx context.Context, s registry.Strand, pick fun
 	})
 }
 
-// Postpone records the revocations that OfStrand could not finish, so that they are completed when the vault's grants
+// Postpone records the revocations that RevokeStrandGrants could not finish, so that they are completed when the vault's grants
 // are next listed. It returns the affected grants that this wallet knows of.
 func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
 	strands := rv.record.strands()

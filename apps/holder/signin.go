@@ -65,7 +65,7 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 		return false
 	}
 
-	links, _ := ask.LinksIn(&g.grant.Content) // CoveredBy has found them
+	links, _ := ask.LinksIn(&g.grant.Content) // cannot fail, because CoveredBy has succeeded
 	return !slices.ContainsFunc(links, func(a *grant.Attestation) bool {
 		attestor, err := cs.parties.party(ctx, a.Iss)
 		return err != nil || a.Verify(attestor, g.grant.Iss, now) != nil

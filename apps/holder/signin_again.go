@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// yesOf returns the grant that the holder originally approved: g itself, or its earliest known predecessor.
+// originalGrant returns the grant that the holder originally approved: g itself, or its earliest known predecessor.
 func (cs *Consent) yesOf(g *Grant) *Grant {
 	for cs.store.byName[g.Replaces] != nil {
 		g = cs.store.byName[g.Replaces]
@@ -51,8 +51,8 @@ func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (stra
 	return strands
 }
 
-// propose returns the default strands and first month for a sign-in's new grant. It excludes whatever the holder
-// excluded in the last approval. covering is a grant that covers the request but needs a new decision, or nil.
+// propose returns the default strands and first month for a sign-in's new grant. It excludes the strands and months that the
+// holder excluded in the last approval. covering is a grant that covers the request but needs a new decision, or nil.
 func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering
@@ -112,7 +112,7 @@ func (cs *Consent) lastGrant(r *grant.Request) (last *Grant) {
 	return last
 }
 
-// fullest returns the provider that has most of the strands.
+// fullest returns the provider that hosts the most strands.
 func fullest(strands []registry.Strand) (provider registry.ID) {
 	count := map[registry.ID]int{}
 	for _, s := range strands {

@@ -41,7 +41,7 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 		return nil, err
 	}
 	c := old.grant.Successor(s.Gate.Now())
-	if c.Iat >= old.grant.Exp { // only a renewal that was interrupted in time can be finished
+	if c.Iat >= old.grant.Exp { // an expired grant can only finish a renewal that began before it expired
 		there, err := su.grants.successorsAt(ctx, old.Provider, old)
 		if err != nil || len(there) == 0 {
 			return nil, cmp.Or(err, expiredError(old))
@@ -67,7 +67,7 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	return su.replace(ctx, old, c)
 }
 
-// expiredError refuses a successor of an expired grant, of which the company would never learn.
+// expiredError is the error for reissuing an expired grant. The company would never learn of such a successor.
 func expiredError(old *Grant) error {
 	return grant.Errorf(grant.Expired, "grant %s to %s has expired, which is final, so it cannot be renewed: "+
 		"to share again, start at the company's site", old.Name, old.Company)
@@ -130,9 +130,8 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	return c, err
 }
 
-// replace replaces old with want, following the steps of lifecycle.Next. If a step fails after the successor is live,
-// replace returns both the successor and the error. If it returns errOvertaken, any successor that it deposited has
-// been revoked.
+// replace replaces old with want, following the steps of lifecycle.Next. If a step fails after the successor is live, replace
+// returns both the successor and the error. If it returns errOvertaken, any successor that it uploaded has been revoked.
 func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Deleted is a deleted file or folder that can be restored.
+// TrashItem is a deleted file or folder that can be restored.
 type Deleted struct {
 	vault.Deleted
 	Provider registry.ID `json:"provider"`
@@ -77,7 +77,7 @@ func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []Deleted, 
 	return list, err
 }
 
-// DeleteFile deletes a file of a strand. It asks first if the vault cannot restore deleted files.
+// DeleteFile deletes a file from a strand. If the vault cannot restore deleted files, it prompts for confirmation first.
 func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	d, err := tr.record.strand(name)
 	if err != nil {
@@ -101,7 +101,7 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	return nil
 }
 
-// Selection chooses what Undelete restores. The zero value restores the folder and its strand if they were deleted, and
+// UndeleteSelection chooses what Undelete restores. The zero value restores the folder and its strand if they were deleted, and
 // the last version of each missing file.
 type Selection struct {
 	File    string    // restore only this file, in its last deleted version
@@ -209,8 +209,8 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 	return chosen, nil
 }
 
-// reopenFolders makes the folders of the current strands usable after an undo. Whoever removed or moved a strand, or closed the
-// passport, has also deleted its folder or made it read-only.
+// reopenFolders makes the folders of the current strands usable again after a recovery has undone changes. Removing or moving a
+// strand, or closing the passport, also deletes its folder or makes it read-only.
 func (tr *Trash) reopenFolders(ctx context.Context) {
 	for _, d := range tr.record.strands() {
 		if err := tr.reopenFolder(ctx, d); err != nil && !tr.vaults.grants.runsNoGate(d.Strand.Provider, err) {
@@ -243,7 +243,7 @@ func (tr *Trash) reopenFolder(ctx context.Context, d registry.Disclosure) error 
 	return tr.vaults.awaitReady(ctx, d) // the disclosure makes the folder writable
 }
 
-// undeletePlace restores a deleted folder, and adds its strand back to the passport.
+// undeleteFolder restores a deleted folder, and adds its strand back to the passport.
 func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted, err error) {
 	all, unreached := tr.List(ctx, name, "")
 	d, missing := tr.record.strand(name)
@@ -263,8 +263,8 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 	}
 
 	for _, gone := range slices.Backward(all) {
-		samePlace := gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path
-		if gone.Name == "" && (!found || samePlace) {
+		sameFolder := gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path
+		if gone.Name == "" && (!found || sameFolder) {
 			if err := tr.gates.sessions[gone.Provider].Undelete(ctx, gone.ID); err != nil {
 				return nil, err
 			}
@@ -286,9 +286,8 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 	return back, err
 }
 
-// strandOfPlace returns the most recent disclosure for the folder with this name, at any vault with an open session. It
-// uses the vault's own copy of the disclosure only if a signed record lists it. Otherwise a vault could make the strand
-// public.
+// strandOfFolder returns the most recent disclosure for the folder with this name, at any vault with an open session. It uses the
+// vault's own copy of the disclosure only if a signed record lists it. Otherwise a vault could make the strand public.
 func (tr *Trash) strandOfPlace(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {
 		held, _ := s.Holder(ctx) // List has already reported an unreachable vault

@@ -16,8 +16,8 @@ import (
 func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection, deleted []Deleted,
 	files []vault.Item) []Deleted {
 	at := sel.At
-	live := map[string]time.Time{} // when each present file was stored
-	inUse := false                 // the current folder had a file at that time
+	live := map[string]time.Time{} // when each existing file was stored
+	inUse := false                 // the current folder already contained a file at sel.At
 	for _, f := range files {
 		live[f.Name] = f.Stored
 		if f.Stored.IsZero() {
@@ -28,8 +28,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 
 	versions := map[string][]Deleted{}
 	for _, d := range deleted {
-		samePlace := d.Provider == s.Provider && d.Path == s.Path
-		if samePlace && !d.Stored.IsZero() && !d.Stored.After(at) {
+		sameFolder := d.Provider == s.Provider && d.Path == s.Path
+		if sameFolder && !d.Stored.IsZero() && !d.Stored.After(at) {
 			inUse = true
 		}
 		if d.Deleted.Deleted.After(at) {
@@ -37,8 +37,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 		}
 	}
 
-	// If the strand moved here after that time, creation times are unknown. A copied file carries the time of the move,
-	// and the old vault does not list the files of a deleted folder.
+	// If the strand moved here after sel.At, creation times are unknown. A copied file carries the time of the move, and the old
+	// vault does not list the files of a deleted folder.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
 		tr.device.say("WARNING: files that were created after the requested time may be restored too, "+

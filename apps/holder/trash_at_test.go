@@ -14,12 +14,12 @@ import (
 
 func hour(n int) time.Time { return time.Date(2026, 1, 1, n, 0, 0, 0, time.UTC) }
 
-// deletedVersion returns a version of the file "f" that the vault served between two times.
+// deletedVersion returns a deleted version of the file "f", which was stored and deleted at the given times.
 func deletedVersion(id string, stored, deleted time.Time) Deleted {
 	return Deleted{Deleted: vault.Deleted{ID: id, Name: "f", Stored: stored, Deleted: deleted}}
 }
 
-// Each case takes a folder back to 12:00.
+// Each case restores a folder to its state at 12:00.
 func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
@@ -77,7 +77,7 @@ func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 			say := func(format string, args ...any) { warning += fmt.Sprintf(format, args...) }
 			trash := &Trash{device: &Device{Wallet: &wallet.Wallet{Say: say}}}
 
-			// An old file shows that the folder has not moved here since.
+			// A file stored before 12:00 shows that the folder has not moved here since then.
 			files := append(tt.present, vault.Item{Name: "old", Stored: hour(1)})
 			chosen := trash.chooseAt(t.Context(), registry.Strand{}, Selection{At: hour(12)}, tt.deleted, files)
 

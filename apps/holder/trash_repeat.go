@@ -66,7 +66,8 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	return back, hostfs.Remove(path)
 }
 
-// confirmReplacing asks before a deleted version replaces an existing file. A script has named the file, so it is only told.
+// confirmReplacing prompts before a deleted version replaces an existing file. In non-interactive use it only prints a notice,
+// since the script has named the file explicitly.
 func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Deleted) error {
 	files, err := here.Files(ctx, here.path)
 	if err != nil || !slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == version.Name }) {
@@ -82,7 +83,7 @@ func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Dele
 	return tr.device.agree([]string{what}, "Replace the file?")
 }
 
-// holds reports whether the file's current content is the recorded version.
+// isRestored reports whether the file's current content is the version recorded in the note.
 func (n undeleteNote) holds(ctx context.Context, here folder) (bool, error) {
 	now, err := here.stat(ctx, n.Version.Name)
 	if n.Version.SHA256 == "" {

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// BenchmarkForward reads through Forward, and through Go's reverse proxy with as many idle connections.
+// BenchmarkForward compares downloads through Forward with downloads through httputil.ReverseProxy, with the same number of idle
+// connections.
 func BenchmarkForward(b *testing.B) {
 	for _, size := range []int{1 << 10, 10 << 20} {
 		content := make([]byte, size)

@@ -6,10 +6,10 @@ import (
 	"sync"
 )
 
-// upload is the body of a request to the upstream. It reads from the body of the request that the gate's client has sent.
+// upload is the body of a request to the upstream. It wraps the body of the client's request to the gate.
 //
-// If the upstream answers early, the HTTP transport may keep reading after the gate's handler has returned, and net/http
-// forbids that. So end makes further reads fail.
+// If the upstream responds early, the HTTP transport may keep reading after the gate's handler has returned, and net/http forbids
+// that. So end makes further reads fail.
 type upload struct {
 	mu    sync.Mutex // held during a Read, so that end waits for it
 	from  io.Reader
@@ -31,7 +31,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// end detaches the body. It returns the error that reading it had, if any.
+// end makes further reads fail. It returns the error from reading the client's body, if any.
 func (u *upload) end() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -39,7 +39,7 @@ func (u *upload) end() error {
 	return u.err
 }
 
-// responseBody ends its request's upload when it is closed.
+// responseBody is a response body whose Close also ends the request's upload.
 type responseBody struct {
 	io.ReadCloser
 	upload *upload

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file implements "dcann gate check". After the tests of the contract, it tests an upstream, the storage server behind
-// a gate, for quirks that the gate must work around.
+// This file implements "dcann gate check". It runs the contract tests (contract.go), and then probes the upstream for quirks that
+// the gate must work around.
 
 // Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
 // Finding with an error.
@@ -42,9 +42,9 @@ func (v *Vault) Check(ctx context.Context) []Finding {
 	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPaging), quirks...))...)
 }
 
-func habitIf(has bool, habit string) string {
+func habitIf(has bool, quirk string) string {
 	if has {
-		return habit
+		return quirk
 	}
 	return ""
 }
@@ -141,7 +141,8 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 	return habitIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
 }
 
-// checkEncoding fails a server that stores a name, and then cannot list its folder. A server may refuse the name.
+// checkEncoding fails if the server accepts a file name that needs percent-encoding, but then cannot list the file's folder.
+// Rejecting the name is allowed.
 func (t *trial) checkEncoding(ctx context.Context) (string, error) {
 	if t.unlisted {
 		return notTested, nil

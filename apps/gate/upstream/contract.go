@@ -18,28 +18,29 @@ import (
 // run in order in one scratch folder, and later ones use the files of earlier ones.
 
 var (
-	// ErrNoListing says that the upstream stores and deletes files, but cannot list a folder. The contract allows that.
+	// ErrNoListing means that the upstream stores and deletes files, but cannot list a folder. The contract allows that.
 	ErrNoListing = errors.New("the upstream lists no folders")
-	// ErrNoScratch says that the test has no result, because the upstream refuses its files. It may be full or read-only.
+	// ErrNoScratch means that the contract tests are inconclusive, because the upstream rejects their scratch files. It may be
+	// full or read-only.
 	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
-// The names are portable, since a server may refuse or change any other. Check tries those.
+// These test files have portable names, since a server may reject or change unusual names. Check tests unusual names separately.
 const (
-	keptFile    = "sub.txt" // stays until the end. Its name begins like the subfolder's
+	keptFile    = "sub.txt" // never deleted by a test; its name shares a prefix with the subfolder "sub/"
 	plainFile   = "plain.txt"
 	deepFile    = "sub/deep/empty"
 	testContent = "content"
 )
 
-// The numbers of files with which paging is tested. The full test has one more than a page of an S3 listing.
+// How many files the paging test creates. The full test needs one more than fits into a page of an S3 listing.
 const (
 	QuickPaging = 101
 	FullPaging  = 1001
 )
 
-// PagingFor returns the size of the test that shows whether a folder is listed completely. A page that holds QuickPaging
-// entries cannot have cut short a smaller folder.
+// PagingTestSize returns how many files the paging test needs in order to show that dir is listed completely. QuickPagingFiles is
+// enough for a tree with fewer entries than that, because a server that passes the quick test cannot have truncated its listings.
 func (v *Vault) PagingFor(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
@@ -59,9 +60,9 @@ func (v *Vault) PagingFor(ctx context.Context, dir string) int {
 	return QuickPaging
 }
 
-// Verify tests whether the upstream lists whole folders and deletes what it is told to. It tests paging with the given number
-// of small files in a scratch folder, and removes them again. That folder is in the root, or in the folder fallback if the gate
-// may not write to the root. fallback ends in a slash, or is empty.
+// VerifyContract tests that the upstream returns complete listings and really deletes files. It tests paging with the given
+// number of small files in a scratch folder, and removes them again. That folder is in the root, or in the folder fallback if the
+// gate may not write to the root. fallback ends in a slash, or is empty.
 //
 // The error is ErrNoListing or ErrNoScratch, or names the request that failed.
 func (v *Vault) Verify(ctx context.Context, fallback string, paging int) error {
@@ -118,7 +119,7 @@ func (t *trial) checkFiles(ctx context.Context) (string, error) {
 	return "", t.failure(http.MethodHead, plainFile, fmt.Sprintf("200 with the Content-Length %d", len(testContent)), err)
 }
 
-// expectContent reads a file, and returns the header of the response.
+// expectContent downloads a file, checks that it has the given content, and returns the response header.
 func (t *trial) expectContent(ctx context.Context, name, content string) (http.Header, error) {
 	const want = "200 with the bytes of the last PUT"
 	resp, err := t.send(ctx, request{method: http.MethodGet, path: t.dir + name})
@@ -231,7 +232,7 @@ func (t *trial) checkPaging(ctx context.Context, files int) (string, error) {
 	if err := t.makeFolder(ctx, t.dir+"many/"); err != nil {
 		return "", err
 	}
-	if err := t.put(ctx, name(0), "x"); err != nil { // alone, since it may create the folder
+	if err := t.put(ctx, name(0), "x"); err != nil { // before the concurrent writes, since it may create the folder
 		return "", err
 	}
 

@@ -14,7 +14,7 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 	return v.NewFinder().has(ctx, dir, name)
 }
 
-// Finder looks up many names, and checks or lists a parent that they share only once. It remembers errors too, and misses
+// Finder looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not see
 // later changes, so use it for one batch with one context. It is safe for concurrent use.
 type Finder struct {
 	vault    *Vault
@@ -23,16 +23,16 @@ type Finder struct {
 	listings memo[[]Item]
 }
 
-// NewFinder returns a Finder that has made no request yet.
+// NewFinder returns a Finder with an empty cache.
 func (v *Vault) NewFinder() *Finder { return &Finder{vault: v} }
 
-// Has is like Vault.Has for a path from the root.
+// Has is like Client.Has, but takes a path relative to the root.
 func (x *Finder) Has(ctx context.Context, path string) (bool, error) {
 	found, err := x.has(ctx, "", path)
 	if found || err != nil {
 		return found, err
 	}
-	return false, x.vault.Ping(ctx) // the server may have lost its root since the first name
+	return false, x.vault.Ping(ctx) // the root folder may have disappeared since it was cached
 }
 
 func (x *Finder) has(ctx context.Context, dir, name string) (bool, error) {

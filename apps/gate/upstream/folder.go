@@ -17,7 +17,7 @@ import (
 type folder struct {
 	*Vault
 	dir string // ends in a slash, or is empty for the root
-	dav bool   // the server answers WebDAV's PROPFIND
+	dav bool   // the server supports WebDAV's PROPFIND
 }
 
 // open returns the folder dir, and detects whether the server speaks WebDAV. With create, it creates a missing folder, but
@@ -49,7 +49,7 @@ func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, erro
 	return f, err
 }
 
-// kind says what exists at a path.
+// kind describes what exists at a path.
 type kind int
 
 const (
@@ -58,7 +58,7 @@ const (
 	kindFolder
 )
 
-// kindOf asks what exists at a path, which must not end in a slash.
+// kindOf queries what exists at a path, which must not end in a slash.
 func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	r := request{method: http.MethodHead, path: path}
 	if f.dav {
@@ -140,7 +140,7 @@ func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) 
 	return file, nil
 }
 
-// verifySize returns the metadata of the file at path, or an error if the file has another size.
+// verifySize returns the metadata of the file at path, or an error if its size differs from size.
 func (v *Vault) verifySize(ctx context.Context, path string, size int64) (*File, error) {
 	file, err := v.stat(ctx, path)
 	if err == nil && file.Size != size {

@@ -20,7 +20,7 @@ var (
 	contentHeaders  = []string{"Content-Type", "Content-Length", "Content-Language"}
 )
 
-// clientErrors are the statuses that the client's request has caused, and not the gate or the upstream.
+// clientErrors are the statuses caused by the client's request, as opposed to a fault in the gate or the upstream.
 var clientErrors = []int{
 	http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusConflict,
 	http.StatusGone, http.StatusLengthRequired, http.StatusPreconditionFailed, http.StatusRequestEntityTooLarge,
@@ -97,8 +97,8 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	buf := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buf)
 
-	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and
-	// the read does not count against the number of accesses that its grant allows.
+	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and the
+	// read does not count against the grant's access limit.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("cannot read from the upstream: %w", err)

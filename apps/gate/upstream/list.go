@@ -16,8 +16,8 @@ import (
 // maxListing limits the size of an upstream's listing in bytes. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
-// scratchMaxAge is the age at which a scratch file, the temporary file of an upload, counts as left behind by a killed gate.
-// ListAll then removes it.
+// scratchMaxAge is the age at which an upload's temporary file is assumed to be left over from a killed gate. ListAll then
+// removes it.
 const scratchMaxAge = 48 * time.Hour
 
 // Item is a file or a folder in a listing. Size and Modified are zero if the upstream does not report them.
@@ -27,16 +27,16 @@ type Item struct {
 	Modified time.Time
 }
 
-// errListing says that the upstream has sent a listing that cannot be parsed.
+// errListing means that the upstream sent a listing that cannot be parsed.
 var errListing = errors.New("cannot read the upstream server's folder listing")
 
-// errListingType says that a folder has a media type that is neither a listing's nor a web page's.
+// errListingType means that a GET of a folder returned neither a JSON-LD listing nor an HTML page.
 var errListingType = errors.New("the Content-Type of a listing must be application/ld+json")
 
-// errNoFolder says that the upstream is up, and answers 404 for a folder.
+// errNoFolder means that the upstream is up, and responds with 404 for a folder.
 var errNoFolder = errors.New("the upstream has no such folder")
 
-// ErrLostFolder says that the upstream answers 404 for a folder that its parent lists.
+// ErrLostFolder means that the upstream responds with 404 for a folder that appears in its parent's listing.
 var ErrLostFolder = errors.New("the upstream lists a folder, but answers 404 for it")
 
 // entry is an item as the upstream lists it: its Name is a URL, which may be relative.
@@ -61,8 +61,8 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	return v.ListBelow(ctx, strings.TrimSuffix(dir, "/")+"/", "")
 }
 
-// ListBelow is ListAll for the subfolder name of dir, or for dir if name is empty. Both end in a slash. A subfolder that does
-// not exist is empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
+// ListSubfolder is like ListAll, but lists the subfolder name of dir, or dir itself if name is empty. Both end in a slash. A
+// missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
 func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {
@@ -103,10 +103,12 @@ func (v *Vault) FindFolder(ctx context.Context, dir string, matches func(path st
 	return "", err
 }
 
-// maxSearched is how many folders HasFiles lists. It keeps the end of a small move about as cheap as deleting the whole folder.
+// maxSearched is the most folders that HasFiles lists. The limit keeps finishing a small move about as cheap as deleting the
+// whole folder.
 const maxSearched = 3
 
-// HasFiles reports whether a folder or one of its first subfolders lists a file. A subfolder that cannot be listed counts as a file.
+// HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot
+// be listed is treated as a file.
 func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {
 	for i, folders := 0, []string{""}; i < min(len(folders), maxSearched); i++ {
 		items, err := v.ListBelow(ctx, dir, folders[i])
@@ -172,7 +174,7 @@ func (v *Vault) listExisting(ctx context.Context, dir string) ([]Item, error) {
 		// answers 404 to a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
-		// The 404 counts only if the root exists. A server without folders cannot list at all.
+		// Trust the 404 only if the root exists. A server without folders cannot list at all.
 		if err := v.checkRoot(ctx); err != errNoFolders {
 			return nil, cmp.Or(err, errNoFolder)
 		}
@@ -184,7 +186,7 @@ func (v *Vault) listExisting(ctx context.Context, dir string) ([]Item, error) {
 	return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
 }
 
-// readListing parses a response with the listing of dir, and closes its body.
+// readListing parses the listing of dir from a response, and closes the response body.
 func (v *Vault) readListing(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
 	defer discard(resp)
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
@@ -205,7 +207,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 	var items []Item
 	for _, e := range entries {
 		id := strings.TrimSpace(e.Name)
-		if !strings.Contains(strings.TrimSuffix(id, "/"), "/") { // a bare name, so "a:b" does not have the scheme "a"
+		if !strings.Contains(strings.TrimSuffix(id, "/"), "/") { // so that "a:b" is not read as a URL scheme
 			id = "./" + id
 		}
 		u, err := folder.Parse(id)

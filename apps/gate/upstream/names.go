@@ -37,7 +37,7 @@ func isPortable(name string) bool {
 	return portableNames.MatchString(name) && !filteredNames.MatchString(name)
 }
 
-// addressNames are e-mail addresses, by which many servers name their accounts' folders.
+// addressNames matches e-mail addresses, which many servers use as the names of account folders.
 var addressNames = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]*@[A-Za-z0-9.-]*[A-Za-z0-9]$`)
 
 // fold normalises a name, so that names which some server treats as the same become equal.
@@ -50,14 +50,15 @@ func swapCase(c rune) rune {
 	return unicode.ToUpper(c)
 }
 
-// errName returns the client's error for an unusable name. does says what the upstream does with it, such as "refuses".
+// errName returns the client's error for an unusable name. does is a verb for what the upstream does with the name, such as
+// "refuses".
 func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-// refusesName reports whether status, the server's answer to a request with an unusual name in dir, means that the server
-// rejects this name. Most 4xx statuses do. Solid answers 401 or 500 for a name that is too long for its disk. To tell that
-// from a real failure, refusesName writes a file with a portable name: if this works, the name was at fault.
+// refusesName reports whether status, returned for a request with an unusual name in dir, means that the server rejects this
+// name. Most 4xx statuses do. Solid returns 401 or 500 for a name that is too long for its disk. To distinguish that from a real
+// failure, refusesName writes a file with a portable name: if this works, the name was at fault.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
@@ -114,8 +115,8 @@ type listFunc func(ctx context.Context, dir string) ([]Item, error)
 
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
 func (f folder) listedName(ctx context.Context, dir, name string, list listFunc) (string, error) {
-	// A listing can be long, so try a shortcut. A portable name or an address can differ from the stored one only in case.
-	// If the name with swapped case does not exist, the server is case-sensitive, and so the name is exact.
+	// A listing can be long, so try a shortcut. A portable name or an e-mail address can differ from the stored name only in
+	// case. If the name with swapped case does not exist, the server is case-sensitive, and so the name is exact.
 	if isPortable(name) || addressNames.MatchString(name) {
 		swapped := strings.Map(swapCase, name)
 		if swapped == name {

@@ -51,9 +51,9 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	return entries, nil
 }
 
-// parseContainer parses a Solid container, which is Solid's folder listing, in JSON-LD (Solid Protocol, section 4.2). It is
-// no full JSON-LD processor, and fetches no context. It recognises the properties ldp:contains, stat:size and
-// dcterms:modified by the last word of their names, so "ldp:contains" and "http://www.w3.org/ns/ldp#contains" both match.
+// parseContainer parses a Solid container, which is Solid's folder listing, in JSON-LD (Solid Protocol, section 4.2). It is not a
+// full JSON-LD processor, and does not fetch contexts. It recognises the properties ldp:contains, stat:size and dcterms:modified
+// by the last word of their names, so "ldp:contains" and "http://www.w3.org/ns/ldp#contains" both match.
 func parseContainer(r io.Reader) ([]entry, error) {
 	var document any
 	if err := json.NewDecoder(r).Decode(&document); err != nil {

@@ -48,14 +48,15 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	if kind, err := f.kindOf(ctx, dir+name); err != nil || kind != kindFile {
 		return err
 	}
-	if kept, err := v.Has(ctx, dir, name); err != nil || !kept { // the server may have answered for a similar name
+	if kept, err := v.Has(ctx, dir, name); err != nil || !kept { // the server may have matched a similar name
 		return err
 	}
 	return errors.New("the upstream has accepted a DELETE, but still has the file: run dcann gate check")
 }
 
-// RemoveFiles removes files of the folder dir with one request each, and never a folder. Unlike Delete, it looks no name up, so
-// pass only names that the upstream has listed and served as files. A file that does not exist is not an error.
+// RemoveFiles removes the named files from the folder dir, with one request each. It never removes a folder. Unlike Delete, it
+// does not look the names up first, so pass only names that the upstream has listed and served as files. A missing file is not an
+// error.
 func (v *Vault) RemoveFiles(ctx context.Context, dir string, names []string) error {
 	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.On(errBusy)}
 	for _, name := range names {
@@ -80,15 +81,15 @@ func (v *Vault) RemoveFiles(ctx context.Context, dir string, names []string) err
 	return nil
 }
 
-// cleanUp removes a temporary file or folder of the gate, even after ctx is cancelled. It ignores failures.
+// cleanUp removes one of the gate's temporary files or folders, even after ctx is cancelled. It ignores failures.
 func (v *Vault) cleanUp(ctx context.Context, path string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
 	defer cancel()
 	_ = v.remove(ctx, path)
 }
 
-// RemoveAll removes a folder with its contents. A folder that does not exist is not an error, but one that still lists
-// children afterwards is. The result is only as good as the upstream's listings: see Verify.
+// RemoveAll removes a folder with its contents. A missing folder is not an error, but a folder that still lists children
+// afterwards is. The result is only as reliable as the upstream's listings: see VerifyContract.
 func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
@@ -128,7 +129,6 @@ func (v *Vault) remove(ctx context.Context, path string) error {
 	return unexpected(http.MethodDelete, status)
 }
 
-// removeChildren removes the contents of a folder.
 func (v *Vault) removeChildren(ctx context.Context, dir string) error {
 	items, err := v.list(ctx, dir)
 	if err != nil {

@@ -10,15 +10,15 @@ import (
 // This file checks that the upstream is up and has its root folder, and classifies its HTTP statuses.
 
 var (
-	// errNoRoot says that the upstream's 404s cannot be trusted. A proxy answers 404 for a server that is down, and so does
-	// a server whose directory is gone.
+	// errNoRoot means that the upstream returns 404 for its root, so its other 404s cannot be trusted. That happens with a proxy
+	// in front of a server that is down, and with a server whose directory is gone.
 	errNoRoot = errors.New("the upstream answers 404 for its own root: check that the storage server is running, " +
 		"and that the setting 'upstream' has the right URL")
-	// errNoFolders says that the upstream is a plain HTTP store, which has files but no folders, not even a root.
+	// errNoFolders means that the upstream is a plain HTTP store, which has files but no folders, not even a root.
 	errNoFolders = errors.New("the upstream storage server does not support folders")
 )
 
-// Ping returns an error unless the upstream answers, accepts the gate's credential, and has its root.
+// Ping returns an error unless the upstream responds, accepts the gate's credential, and still has its root folder.
 func (v *Vault) Ping(ctx context.Context) error {
 	if err := v.checkRoot(ctx); err != errNoFolders {
 		return err
@@ -84,7 +84,7 @@ func propfindRequest(path string) request {
 	return request{method: "PROPFIND", path: path, header: http.Header{"Depth": {"0"}}}
 }
 
-// isOutage reports whether a status means that the upstream serves no request now, whatever its method.
+// isOutage reports whether a status means that the upstream cannot serve any request at the moment, regardless of the method.
 func isOutage(status int) bool {
 	serverError := status/100 == 5 && status != http.StatusNotImplemented
 	return serverError || status == http.StatusUnauthorized || status == http.StatusTooManyRequests

@@ -35,7 +35,7 @@ func newVault(t testing.TB, base string, o Options) *Vault {
 	return v
 }
 
-// withCredential returns options with a file that has this credential.
+// withCredential returns Options whose AuthorizationFile contains this credential.
 func withCredential(t *testing.T, credential string) Options {
 	path := filepath.Join(t.TempDir(), "credential")
 	must(t, os.WriteFile(path, []byte(credential), 0o600))
@@ -49,7 +49,7 @@ func put(t *testing.T, v *Vault, path string, body io.Reader) error {
 	return err
 }
 
-// forward sends a request through v.Forward. headers has names and values in turn.
+// forward sends a request through v.Forward. headers alternates names and values.
 func forward(v *Vault, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest(method, "/ignored?query=1", strings.NewReader(body))
@@ -86,7 +86,7 @@ func TestWebDAV(t *testing.T) {
 	}
 }
 
-// A proxy answers 404 during an outage, so an existing file looks new. The cleanup after the failed PUT must not delete it.
+// A proxy returns 404 during an outage, so an existing file looks new. The cleanup after the failed PUT must not delete it.
 func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
 	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -125,9 +125,9 @@ func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 	}
 }
 
-// checkAllOperations does all that a gate does with a vault.
+// checkAllOperations exercises the operations that a gate performs on an upstream.
 func checkAllOperations(t *testing.T, v *Vault) {
-	// list expects the items of a folder, each as "NAME SIZE".
+	// list asserts that a folder contains exactly the given items, each as "NAME SIZE".
 	list := func(dir string, want ...string) {
 		t.Helper()
 		items, err := v.List(t.Context(), dir)

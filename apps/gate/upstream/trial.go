@@ -18,27 +18,27 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
+// Finding is the result of one test of an upstream. Quirk and Err are both zero if the upstream behaves as it should.
 type Finding struct {
 	Test  string
-	Habit string // a quirk of the upstream, and what it means for the gate's customers
+	Habit string // non-standard behaviour, and what it means for the gate's customers
 	Err   error  // the gate cannot work with this upstream
 }
 
-// test returns a description of a quirk (a habit), or "" if the server does not have it.
+// test is one named test of an upstream. run returns a description of the quirk that it found, or "".
 type test struct {
 	name string
-	run  func(context.Context) (habit string, _ error)
+	run  func(context.Context) (quirk string, _ error)
 }
 
-// trial is a run of tests in one scratch folder. It notes what it writes, because it cannot rely on the listings of the
-// server under test to clean up.
+// trial is a run of tests in one scratch folder. It records what it writes, because clean-up cannot rely on the listings of the
+// server under test.
 type trial struct {
 	folder
-	unlisted bool        // the server lists no folders
-	refused  atomic.Bool // the server has refused a file
-	slowed   atomic.Bool // the server has asked to wait
-	gaveUp   atomic.Bool // waiting has not helped, so no further request is repeated
+	unlisted bool        // the server cannot list folders
+	refused  atomic.Bool // the server has rejected a PUT
+	slowed   atomic.Bool // the server has returned 429 or 503
+	gaveUp   atomic.Bool // retries have timed out, so later requests are not retried
 
 	mu      sync.Mutex
 	written map[string]bool // the paths of files and folders
@@ -64,15 +64,16 @@ func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
 	return t, nil
 }
 
-// A trial's burst of requests can hit a rate limit that customers never reach, and that says nothing about the contract.
+// A trial's burst of requests can hit a rate limit that customers never reach. That is not a contract violation, so the trial
+// retries.
 const (
-	busyPatience = 30 * time.Second // for one request
-	busyRest     = 2 * time.Second  // after the trial, so that the move that waits for it does not hit the limit
+	busyPatience = 30 * time.Second // how long one request is retried
+	busyRest     = 2 * time.Second  // pause after the trial, so that the move that follows does not hit the limit
 )
 
 var errBusy = errors.New("the upstream is busy")
 
-// sendPatiently repeats a request while the server answers 429 or 503, and returns the last response.
+// sendWithRetry retries a request while the server returns 429 or 503, and returns the last response.
 func (t *trial) sendPatiently(ctx context.Context, r request,
 	send func(context.Context, request) (*http.Response, error)) (*http.Response, error) {
 	if r.method == http.MethodPut {
@@ -114,7 +115,7 @@ func (t *trial) sendPatiently(ctx context.Context, r request,
 	return last, err
 }
 
-// note records a file, and its parents up to the scratch folder.
+// note adds a file, and its parents up to the scratch folder, to t.written.
 func (t *trial) note(path string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,8 +128,8 @@ func (t *trial) note(path string) {
 func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
 	failed := false
 	for _, test := range tests {
-		habit, err := test.run(ctx)
-		findings = append(findings, Finding{Test: test.name, Habit: habit, Err: err})
+		quirk, err := test.run(ctx)
+		findings = append(findings, Finding{Test: test.name, Habit: quirk, Err: err})
 		if err != nil {
 			failed = true
 			break
@@ -157,7 +158,7 @@ func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
 	return append(findings, Finding{Test: "cleaning up", Err: err})
 }
 
-// removeWritten deletes each file and folder with a request of its own, children first.
+// removeWritten deletes each file and folder in t.written with a separate request, children first.
 func (t *trial) removeWritten(ctx context.Context) (failure error) {
 	for _, path := range slices.Backward(slices.Sorted(maps.Keys(t.written))) {
 		status, err := t.status(ctx, request{method: http.MethodDelete, path: path})
@@ -180,7 +181,7 @@ func (t *trial) expect(ctx context.Context, method, name string, ok func(status 
 	return t.failure(method, name, want, err)
 }
 
-// failure adds the request and the expected response to an error. It returns nil for nil.
+// failure wraps err with the request and the expected response. It returns nil if err is nil.
 func (f folder) failure(method, name, want string, err error) error {
 	if err == nil {
 		return nil

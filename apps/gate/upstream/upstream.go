@@ -1,9 +1,9 @@
-// Package upstream is the gate's client for an existing storage server behind it, the upstream: a WebDAV server, a Solid
-// server, or any store that speaks GET, PUT and DELETE. The type Vault represents that server.
+// Package upstream is the gate's client for an existing storage server behind it, the upstream: a WebDAV server, a Solid server,
+// or any store that speaks GET, PUT and DELETE. Start reading at Client.
 //
-// The gate decides who may do what. This package makes sure that the upstream learns nothing about the client except the
-// request itself, and the client nothing about the upstream except the file. Put and Delete verify what the upstream does,
-// Verify tests its listings and deletions, and Check also reports its quirks.
+// The gate decides who may do what. This package makes sure that the upstream learns nothing about the gate's client except the
+// request itself, and that the client learns nothing about the upstream except the file. Put and Delete verify what the upstream
+// does, VerifyContract tests its listings and deletions, and Check also reports its quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
@@ -41,34 +41,35 @@ const (
 )
 
 var (
-	// ErrPath says that a path is not clean, or contains a name that has a special meaning to the upstream. It is the
-	// client's fault, and no request was sent.
+	// ErrPath means that a path is not clean, or contains a name that has a special meaning to the upstream. It is the client's
+	// fault, and no request was sent.
 	ErrPath = errors.New("this name cannot be used in the vault")
-	// ErrTimeout says that the upstream made no progress for Options.Timeout.
+	// ErrTimeout means that the upstream made no progress for Options.Timeout.
 	ErrTimeout = errors.New("the vault does not answer: its upstream storage server timed out")
 )
 
-// Options configures a Vault. All fields are optional.
+// Options configures a Client. All fields are optional.
 type Options struct {
-	// AuthorizationFile has the gate's own credential, as the value of that header. It is read again when it changes.
+	// AuthorizationFile is the file that holds the gate's credential for the upstream, as an Authorization header value. It is
+	// read again when it changes.
 	AuthorizationFile string
 	// Transport defaults to one that keeps many idle connections and uses no proxy.
 	Transport http.RoundTripper
-	// Timeout is how long a request may make no progress. A transfer that progresses may take any time.
+	// Timeout is how long a request may make no progress. There is no limit on a transfer that keeps making progress.
 	Timeout time.Duration
-	// Spool is the directory in which an upload is buffered completely, if its length is unknown or the upstream has no
-	// MOVE. The default is os.TempDir.
+	// SpoolDir is the directory in which an upload is buffered completely, if its length is unknown or the upstream does not
+	// support MOVE. The default is os.TempDir.
 	Spool string
 }
 
-// Vault is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
-// space. They are meant for the provider's log: they never contain the credential, but may contain the upstream's address.
+// Client is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
+// space. They are meant for the provider's server log: they never contain the credential, but may contain the upstream's address.
 type Vault struct {
 	base       url.URL // its path ends in a slash
 	options    Options
 	credential *pemfile.Watched[string]
 	writes     *writeState
-	trial      *trial // set only in a trial's copy
+	trial      *trial // set only in the copy of the Client that a trial uses
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
@@ -106,7 +107,8 @@ func New(base string, o Options) (*Vault, error) {
 	return &Vault{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
 
-// watchCredential accepts a file that is empty from the start. One that becomes empty is probably being rewritten.
+// watchCredential loads the credential file, and reloads it when it changes. The file may be empty from the start. A file that
+// becomes empty is an error, because it is probably being rewritten.
 func (o Options) watchCredential() (*pemfile.Watched[string], error) {
 	hadCredential := false
 	return pemfile.Watch(o.AuthorizationFile, func() (string, error) {
@@ -139,10 +141,10 @@ func (o Options) readCredential() (string, error) {
 	return credential, nil
 }
 
-// Warnings says if Options.AuthorizationFile has become unusable.
+// Warnings returns a warning if Options.AuthorizationFile has become unusable.
 func (v *Vault) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
 
-// CheckPath returns ErrPath for a path that the methods of Vault reject.
+// CheckPath returns ErrPath for a path that the methods of Client reject.
 func CheckPath(path string) error {
 	trimmed := strings.TrimSuffix(path, "/")
 	hasReserved := slices.ContainsFunc(strings.Split(trimmed, "/"), reserved)
@@ -181,7 +183,6 @@ func (v *Vault) urlOf(path string) *url.URL {
 	return &u
 }
 
-// request is a request to the upstream.
 type request struct {
 	method, path string
 	header       http.Header // send adds to it

@@ -90,7 +90,7 @@ func TestRefusedPaths(t *testing.T) {
 	}
 }
 
-// New refuses all but plain HTTP(S) URLs, and its errors do not repeat the secret, here "hunter2".
+// New accepts only plain HTTP(S) URLs, and its errors do not leak the secret, here "hunter2".
 func TestRefusedSettings(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
@@ -141,10 +141,10 @@ func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	}
 }
 
-// If the server breaks off, the client must see an error and not a shorter file.
+// If the server aborts its response, the client must see an error and not a shorter file.
 func TestForwardAbortsTruncatedResponse(t *testing.T) {
 	v := newVault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
+		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no Content-Length reveals the truncation
 		panic(http.ErrAbortHandler)
 	}), Options{})
 
@@ -164,8 +164,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// TestPlainStore has a store that knows only GET, HEAD, PUT and DELETE of files. It answers 404 for its root, and
-// keeps the beginning of a file for which it has no space.
+// The server supports only GET, HEAD, PUT and DELETE of files. It returns 404 for its root, and keeps a partial file when it runs
+// out of space.
 func TestPlainStore(t *testing.T) {
 	var files sync.Map
 	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -184,7 +184,7 @@ func TestPlainStore(t *testing.T) {
 		case r.Method == "DELETE":
 			files.Delete(r.URL.Path)
 		default:
-			w.(http.Flusher).Flush() // so the answer has no length
+			w.(http.Flusher).Flush() // so the response has no Content-Length
 			fmt.Fprint(w, content)
 		}
 	}), Options{})
@@ -203,7 +203,7 @@ func TestPlainStore(t *testing.T) {
 	wantStatus(t, v, 404, "GET", "s/a", "")
 }
 
-// The timeout limits each silence of the server, and not the whole transfer.
+// The timeout limits each stall of the server, and not the whole transfer.
 func TestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// slowly returns a reader that pauses before each byte.
@@ -248,7 +248,7 @@ func TestTimeout(t *testing.T) {
 	})
 }
 
-// listings has the same folder, s/k/, in the formats of WebDAV and of Solid.
+// listings describes the same folder, s/k/, in WebDAV's format and in Solid's.
 var listings = map[string]string{
 	"WebDAV with full URLs and properties that are missing": `<?xml version="1.0"?><d:multistatus xmlns:d="DAV:">
 		<d:response><d:href>http://inner/s/k</d:href></d:response>
@@ -283,7 +283,7 @@ func TestListings(t *testing.T) {
 		}
 	}
 
-	// Each bad listing maps to a part of its error.
+	// Each malformed listing maps to a substring of the expected error.
 	for text, want := range map[string]string{
 		`{"contains":"../other/a"}`:           "outside the requested folder",
 		`<html></html>`:                       "multistatus",
@@ -317,7 +317,7 @@ func FuzzListing(f *testing.F) {
 	})
 }
 
-// A move leaves each of its folders empty.
+// A move leaves a tree of empty folders behind. Here the tree is infinite, so HasFiles must give up.
 func TestSearchForLeftoversIsBounded(t *testing.T) {
 	var requests atomic.Int64
 	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {

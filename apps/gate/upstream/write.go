@@ -21,17 +21,16 @@ import (
 
 // Upload is the content of a file.
 type Upload struct {
-	Body io.Reader // read to its end before the file changes; its error is returned wrapped
+	Body io.Reader // read to EOF before the file changes; a read error is returned wrapped
 	Size int64     // -1 if unknown
 	Type string    // default application/octet-stream
 
-	// Check is the write's precondition, and may be nil. old is nil if there is no such file. Check may be called twice.
-	// Between the last call and the write, no other Put or Delete of this Vault changes the file. Check's error is returned
-	// unchanged.
+	// Check is the write's precondition, and may be nil. old is nil if there is no such file. Check may be called twice. Between
+	// the last call and the write, no other Put or Delete on this Client changes the file. Check's error is returned unchanged.
 	Check func(old *File) error
 
-	// Replacing is called with the old file's metadata right before it is overwritten, if the server provides that. Unlike
-	// Check, it does not make the write conditional. It may be nil.
+	// BeforeOverwrite is called with the old file's metadata right before the file is overwritten, if the server provides the
+	// metadata. Unlike Check, it does not make the write conditional. It may be nil.
 	Replacing func(old File)
 }
 
@@ -64,7 +63,7 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	}
 
 	// Buffer the whole upload at the gate if it will be written in place, or if its length is unknown: PHP behind FastCGI
-	// stores nothing of a body without a length.
+	// discards a body that has no Content-Length.
 	if u.Size < 0 || !canMove {
 		whole, size, err := spool(v.options.Spool, u.Body)
 		if err != nil {
@@ -158,7 +157,8 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	}
 
 	status, err := f.status(ctx, f.moveRequest(from, to, false))
-	// A 502 is no outage here. A server behind a proxy sends it if it takes the Destination URL for another server's.
+	// A 502 does not mean an outage here. A server behind a proxy returns it if it mistakes the Destination URL for another
+	// server's.
 	if err == nil && isOutage(status) && status != http.StatusBadGateway {
 		err = unexpected("MOVE", status)
 	}
@@ -184,8 +184,8 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// checkWrite checks that the server can store a file under this name, and that the precondition check holds. at says which
-// segments of the name do not exist yet. old is nil unless the file exists and check is set.
+// checkWrite checks that the server can store a file under this name, and that the precondition check passes. at lists the
+// segments of the name that do not exist yet. old is nil unless the file exists and check is set.
 func (f folder) checkWrite(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
@@ -213,7 +213,7 @@ func (f folder) checkWrite(ctx context.Context, name string, check func(*File) e
 	return at, old, err
 }
 
-// checkOld checks a precondition on a file that exists. It returns that file, or nil if check is nil.
+// checkOld runs the precondition check on an existing file, and returns the file's metadata. It returns nil if check is nil.
 func (f folder) checkOld(ctx context.Context, name string, check func(*File) error) (old *File, err error) {
 	if check == nil {
 		return nil, nil
@@ -263,7 +263,8 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 
 	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
-		// The server may have kept a partial file, so remove a new one. But after a 412 or a 404, the file may not be new.
+		// The server may have kept a partial file, so remove it if this write created it. After a 412 or a 404, the file may have
+		// existed before.
 		mayHaveExisted := errors.Is(err, errConcurrentWrite) || errors.Is(err, errWriteNotFound)
 		if created && staged == "" && !mayHaveExisted {
 			f.cleanUp(ctx, path)
@@ -281,7 +282,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	return *file, created, nil
 }
 
-// writeState is the state that all writes of a Vault share.
+// writeState is the state that all writes on a Client share.
 type writeState struct {
 	moves atomic.Bool // a MOVE has succeeded
 

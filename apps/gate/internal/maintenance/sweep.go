@@ -25,8 +25,8 @@ import (
 // Sweeper does the gate's periodic clean-up.
 //
 // Most of the work is in jobs (rows/jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
-// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
-// that must walk a whole store is a pass (passes/pass.go), and runs apart from the jobs.
+// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work that must
+// scan the whole store is a storewalk.Pass, and runs separately from the jobs.
 type Sweeper struct {
 	Store     rows.Store
 	Deleter   *files.Deleter
@@ -41,15 +41,15 @@ type Sweeper struct {
 	Retention *grants.Retention
 	Now       func() time.Time
 
-	failedAt sync.Map // key of a job -> the time.Time of its last failure. The job stays due, so no clock dates its retry
+	failedAt sync.Map // job key -> time.Time of its last failure; in memory, so a wrong clock cannot postpone the stored job
 }
 
-// retryJobAfter is the pause before a failed job runs again. A receipt does not wait for it.
+// retryJobAfter is the delay before a failed job is retried. A failed receipt job is retried sooner, by the next sweep.
 const retryJobAfter = 10 * time.Minute
 
 // Sweep runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) Sweep(ctx context.Context) error {
-	_, _ = m.Provider.Record(ctx) // without a new proof, some jobs just wait
+	_, _ = m.Provider.Record(ctx) // refreshes the proven time; if that fails, some jobs just wait
 
 	month, err := m.Meter.NewMonth(ctx)
 	if month != "" {
@@ -67,7 +67,7 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// Passes returns the maintenance that walks a whole store.
+// Passes returns the maintenance tasks that scan the whole store.
 func (m *Sweeper) Passes() []storewalk.Pass {
 	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last storewalk.Row) (string, error) {
@@ -84,7 +84,8 @@ func (m *Sweeper) expiryStages() []storewalk.Stage {
 	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
 }
 
-// DropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
+// DropExpiredAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
+// of the last few minutes.
 func (m *Sweeper) DropAssertions(ctx context.Context) error {
 	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
@@ -108,7 +109,8 @@ func (m *Sweeper) RunJobs(ctx context.Context) error {
 	}
 }
 
-// forgetOldFailures lets the jobs run again whose pause is over, or whose failure seems to lie far in the future.
+// forgetOldFailures makes failed jobs runnable again once retryJobAfter has passed. It also drops failure times far in the
+// future, which mean that the clock was set back.
 func (m *Sweeper) forgetOldFailures() {
 	now := m.Now()
 	for key, at := range m.failedAt.Range {
@@ -118,7 +120,8 @@ func (m *Sweeper) forgetOldFailures() {
 	}
 }
 
-// FlushJournal runs the jobs that append to the journal, also those that wait for a retry. It stops at the first failure.
+// FlushJournal runs the jobs that append to the revocation journal, including jobs waiting for a retry. It stops at the first
+// failure.
 func (m *Sweeper) FlushJournal(ctx context.Context) error {
 	lastRetry := rows.TimeKey(m.Now().Add(retryJobAfter + grant.ClockSkew))
 	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
@@ -138,15 +141,15 @@ func (m *Sweeper) FlushJournal(ctx context.Context) error {
 	return rows.IgnoreStop(err)
 }
 
-// sweepRun is what one sweep remembers between its passes over the jobs.
+// sweepRun is the state that one RunJobs call keeps between its iterations over the jobs.
 type sweepRun struct {
 	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
 	failure      error // the error of the last job that failed
 
-	// postponed has the keys of unsigned receipts and of undecided erases. The next sweep retries them, since a grantee waits
-	// for each.
+	// postponed holds the keys of failed receipt jobs, and of erase jobs that returned grants.ErrUndecided. The next sweep
+	// retries them without the usual delay, because a company is waiting for each.
 	postponed map[string]bool
-	silent    map[registry.Country]bool // an erase has waited in vain for this registry, so the others do not
+	silent    map[registry.Country]bool // registries that timed out during an erase; further erases for these countries are skipped
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
@@ -154,7 +157,7 @@ type sweepRun struct {
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
 	provedDue := rows.TimeKey(m.Provider.EarliestNow())
-	filesOnHold := m.Deleter.Hold(ctx) != nil // Ready says why
+	filesOnHold := m.Deleter.Hold(ctx) != nil // the gate's readiness checks report the reason
 	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
@@ -212,7 +215,7 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	if !m.Deleter.AtUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
-	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
+	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, which removes old scratch files
 }
 
 // finishJob deletes a job that has run.
@@ -227,7 +230,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 	switch kind {
 	case rows.JobDeleteBlob:
 		return m.Deleter.DeleteBlob(ctx, subject)
-	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
+	case rows.JobJournal: // the subject is an entry that may be missing from the revocation journal
 		return m.Journal.Append(subject)
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
@@ -253,7 +256,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 	return m.runGrantJob(ctx, kind, subject)
 }
 
-// runGrantJob runs a job whose subject is the name of a grant. It does nothing if the grant is gone.
+// runGrantJob runs a job whose subject is a grant ID. It does nothing if the grant is gone.
 func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject string) error {
 	var row rows.Grant
 	if found, err := m.Store.Read(ctx, rows.PrefixGrant+subject, &row); !found {
@@ -276,7 +279,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// queueErasure hands the job of an earlier release over to erase.Cleanup.
+// queueErasure moves an erasure job that an earlier release scheduled into the queue of erase.Cleanup.
 func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
 	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 		erase.Queue(t, queue, w, m.Now())
@@ -284,7 +287,8 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waitin
 	})
 }
 
-// dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
+// dropExpired returns a stage that deletes expired rows under prefix. Each row's value is a Unix time, which must have passed on
+// every gate's clock.
 func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
 	return storewalk.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string

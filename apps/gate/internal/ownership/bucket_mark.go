@@ -13,18 +13,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Mark is what running gates write into their bucket. It has no time: a reader looks whether it changes.
+// Heartbeat is the object that running gates periodically rewrite in their bucket. It has no timestamp: a reader detects a
+// running gate by watching the object change.
 type Mark struct {
-	store    string // rows.Gate.StoreID; empty if the bucket has no mark
+	store    string // rows.Gate.StoreID; empty if the bucket has no heartbeat
 	nonce    string
 	ReadOnly bool
 
-	// The writer's journal, and its rollback.Guard.OwnStamp. Earlier releases neither write nor read them.
+	// The writing gate's journal ID and its rollback.Guard.OwnStamp. Earlier releases neither write nor read these fields.
 	journal string
 	stamp   int64
 }
 
-// ReadMark returns the mark of a provider's gates.
+// ReadHeartbeat reads the heartbeat of a provider's gates from the bucket. It returns a zero Heartbeat if there is none.
 func ReadMark(ctx context.Context, bucket storage.Marker, provider registry.ID) (Mark, error) {
 	text, err := bucket.ReadMark(ctx, rows.PassportAlias(provider))
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
@@ -39,13 +40,13 @@ func ReadMark(ctx context.Context, bucket storage.Marker, provider registry.ID) 
 	m := Mark{store: fields[0], nonce: fields[1], ReadOnly: fields[2] == "true"}
 	if len(fields) >= 5 {
 		m.journal = fields[3]
-		m.stamp, _ = strconv.ParseInt(fields[4], 10, 64) // a malformed stamp counts as none
+		m.stamp, _ = strconv.ParseInt(fields[4], 10, 64) // a malformed stamp is treated as absent
 	}
 	return m, nil
 }
 
-// WatchMark returns ErrBucketInUse if a gate renews its mark within markWatch. It returns nil as soon as it sees a mark for
-// which harmless is true.
+// WatchHeartbeat returns ErrBucketInUse if a gate renews the bucket's heartbeat within heartbeatWatch. It returns nil as soon as
+// it reads a heartbeat for which harmless is true.
 func WatchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Mark) bool) error {
 	bucket, ok := blobs.(storage.Marker)
 	if !ok {
@@ -71,13 +72,13 @@ func WatchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, h
 	return nil
 }
 
-// markPruner is a storage.Marker that may keep each version of a mark, as a bucket with versioning does.
+// heartbeatPruner is implemented by buckets that may keep old versions of the heartbeat object, such as a versioned bucket.
 type markPruner interface {
 	PruneMark(ctx context.Context, owner string) (removed int, _ error)
 }
 
-// KeepPruning removes old versions of the mark until ctx is cancelled. While it removes none, as without versioning or
-// without the permission, it slows down to one attempt an hour.
+// PruneOldHeartbeats removes old versions of the heartbeat object until ctx is cancelled. While nothing is removed, for example
+// because the bucket is unversioned or denies the request, it backs off to one attempt an hour.
 func (o *Claim) KeepPruning(ctx context.Context) {
 	bucket, ok := o.Blobs.(markPruner)
 	if !ok {
@@ -86,11 +87,11 @@ func (o *Claim) KeepPruning(ctx context.Context) {
 
 	pause := markInterval
 	for timeutil.Sleep(ctx, pause) {
-		if !o.hasMarked() { // a copy leaves the bucket alone
+		if !o.hasMarked() { // a copy must not modify the bucket
 			continue
 		}
 
-		// A refusal is no fault. The bucket's own check warns if no lifecycle rule removes old versions.
+		// Errors are ignored: the bucket's health check warns if no lifecycle rule removes old versions.
 		removed, _ := bucket.PruneMark(ctx, rows.PassportAlias(o.Provider))
 		if removed > 0 {
 			pause = markInterval

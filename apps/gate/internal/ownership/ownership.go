@@ -18,13 +18,13 @@ import (
 // stores, but may have the same bucket or upstream. A file that is garbage in one store can be live in the other.
 
 const (
-	markInterval = 10 * time.Second // between two renewals of the mark
-	markWatch    = 25 * time.Second // how long a mark must stay unchanged before its gates count as stopped
-	rivalMemory  = 5 * time.Minute  // how long the mark of another store stops deletions
-	listingWait  = 3 * time.Second  // how long an owner may take to list a new gate
+	markInterval = 10 * time.Second // between two renewals of the bucket's heartbeat
+	markWatch    = 25 * time.Second // the gates are considered stopped once their heartbeat is unchanged for this long
+	rivalMemory  = 5 * time.Minute  // how long deletions are suspended after seeing another store's heartbeat
+	listingWait  = 3 * time.Second  // how long a new gate waits to be added to the store's owners
 )
 
-// ErrBucketInUse says that a running gate with another store uses the bucket.
+// ErrBucketInUse means that a running gate with a different store uses the bucket.
 var ErrBucketInUse = errors.New("a running gate with another database uses this bucket")
 
 var errNeedsPromotion = errors.New("its jobs delete nothing in the bucket or the upstream: " +
@@ -38,39 +38,41 @@ var (
 		"It may run on a copy of the database, so %w", errNeedsPromotion)
 )
 
-// IsHold tells a reason of Claim.Hold from a failure to read the store or the bucket.
+// IsDeletionBlocked reports whether an error from Claim.CheckMayDelete is a deliberate refusal, as opposed to a failure to read
+// the store or the bucket.
 func IsHold(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
 
-// CopyRow says that a store is a copy, as after a restore, and is not yet promoted.
+// CopyRow flags a store as a copy, for example after a restore. Promotion deletes the row.
 type CopyRow struct {
-	// Heir is the id of the journal with which the store was migrated. The start of a gate with that journal
-	// promotes the store.
+	// Heir is the ID of the revocation journal with which the store was migrated. The store is promoted when a gate starts with
+	// that journal.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool   `cbor:",omitempty"` // DemoteIfBehind has written the row, and not a restore
-	Branch string `cbor:",omitempty"` // a random name, if Behind; a restored store has a new id instead
+	Behind bool   `cbor:",omitempty"` // written by DemoteIfBehind, not by a restore
+	Branch string `cbor:",omitempty"` // random, and set only if Behind; a restored store gets a new ID instead
 }
 
-// Claim decides whether the gate's jobs may delete files, and renews the gate's mark.
+// Claim decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
 type Claim struct {
 	Store     rows.Store
-	Guard     *rollback.Guard // has the ids of the store and the journal
-	Blobs     storage.Blobs   // nil with an upstream
+	Guard     *rollback.Guard // provides the IDs of the store and the journal
+	Blobs     storage.Blobs   // nil if the files are at an upstream
 	Provider  registry.ID
 	ReadOnly  bool
-	TakesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
+	TakesOver bool // the provider has accepted the loss of the previous store, so that store's heartbeat is ignored
 
 	listing sync.Once // runs awaitListing
 
 	mu         sync.Mutex
-	marked     bool      // this gate has written the mark
-	rivalUntil time.Time // by the monotonic clock
-	failure    error     // of the last renewal
+	marked     bool      // this gate has written a heartbeat to the bucket
+	rivalUntil time.Time // deletions are suspended until then (monotonic clock)
+	failure    error     // result of the last heartbeat renewal
 }
 
-// Hold returns why the gate's jobs must not delete files now, or nil. A directory of files is always the gate's own.
+// CheckMayDelete returns an error if the gate's jobs must not delete files now. Deletion from a local directory is always
+// allowed, because no other gate shares it.
 func (o *Claim) Hold(ctx context.Context) error {
 	if err := o.knownHold(ctx); err != nil {
 		return err
@@ -88,7 +90,7 @@ func (o *Claim) Hold(ctx context.Context) error {
 	return o.knownHold(ctx)
 }
 
-// knownHold is like Hold, but does not ask the bucket.
+// checkMayDeleteLocally is like CheckMayDelete, but does not contact the bucket.
 func (o *Claim) knownHold(ctx context.Context) error {
 	if _, inBucket := o.Blobs.(storage.Marker); !inBucket && o.Blobs != nil {
 		return nil
@@ -123,14 +125,16 @@ func (o *Claim) requireOriginal(ctx context.Context) error {
 	})
 }
 
-// Branch tells a copied database from its original, which has the same id. A promotion leaves it as it is.
+// Branch returns a name that distinguishes a copied database from its original, since both have the same store ID. Promotion does
+// not change the name.
 func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
 	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
 }
 
-// awaitListing keeps a gate that has just joined production from having a branch of its own for a moment.
+// awaitListing waits up to listingWait for this gate to be added to the store's owners. Otherwise Branch would briefly treat a
+// gate that has just joined production as a copy.
 func (o *Claim) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
 	for range listingWait / pause {
@@ -160,8 +164,8 @@ func (o *Claim) Promote(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database has the original's id, so the id in the mark proves nothing. But if the mark's writer runs on this
-	// store, it makes this gate an owner.
+	// A copied database has the original's ID, so the ID in the heartbeat proves nothing. But if the gate that writes the
+	// heartbeat runs on this store, it will add this gate to the owners, which ends the watch.
 	err := WatchMark(ctx, o.Blobs, o.Provider, func(Mark) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -186,8 +190,9 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddOwners(t, storeID, journal, branch)
 }
 
-// DemoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
-// finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
+// DemoteIfBehind flags the store as a copy if the starting gate is an owner, but the store lacks the commit named in the bucket's
+// heartbeat m. This detects a database that was copied together with its journal. Call it before the gate writes its first
+// heartbeat to the store, because that raises a stamp.
 func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
 	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
 		return
@@ -200,7 +205,7 @@ func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
 	}
 }
 
-// Inherit promotes a migrated store if the gate has the journal of the migration.
+// PromoteIfMigrated promotes a migrated store if journal is the one with which it was migrated.
 func Inherit(t *rows.Txn, storeID, journal string) {
 	var row CopyRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
@@ -208,7 +213,7 @@ func Inherit(t *rows.Txn, storeID, journal string) {
 	}
 }
 
-// KeepMarking renews the mark until ctx is cancelled. A copy writes none.
+// RenewHeartbeats renews the bucket's heartbeat until ctx is cancelled. A copy writes no heartbeat.
 func (o *Claim) KeepMarking(ctx context.Context) {
 	bucket, ok := o.Blobs.(storage.Marker)
 	if !ok {
@@ -217,7 +222,8 @@ func (o *Claim) KeepMarking(ctx context.Context) {
 
 	isOriginal := false
 	for {
-		// Without an answer the last one holds, so an original also marks while its database is down.
+		// If the store cannot be read, keep the previous result, so that an original renews its heartbeat during a database
+		// outage too.
 		limited, cancel := context.WithTimeout(ctx, markInterval/2)
 		err := o.requireOriginal(limited)
 		cancel()
@@ -234,7 +240,7 @@ func (o *Claim) KeepMarking(ctx context.Context) {
 	}
 }
 
-// renew writes the mark, and notices if a gate with another store has replaced the last one.
+// renew writes the heartbeat, after checking whether a gate with a different store has overwritten the previous one.
 func (o *Claim) renew(ctx context.Context, bucket storage.Marker) {
 	ctx, cancel := context.WithTimeout(ctx, markInterval)
 	defer cancel()
@@ -262,7 +268,7 @@ func (o *Claim) hasMarked() bool {
 	return o.marked
 }
 
-// lookForRival notes if the mark is that of another store.
+// lookForRival suspends deletions for rivalMemory if the bucket's heartbeat was written by a gate with a different store.
 func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
 	marked := o.hasMarked()
 	found, err := ReadMark(ctx, bucket, o.Provider)
@@ -277,7 +283,7 @@ func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
 	return nil
 }
 
-// Warnings returns the lines for gate.Gate.Checks.
+// Warnings returns the ownership warnings that gate.Gate.Checks reports.
 func (o *Claim) Warnings(ctx context.Context) (all []string) {
 	if err := o.knownHold(ctx); err != nil {
 		all = append(all, err.Error())

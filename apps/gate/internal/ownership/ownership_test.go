@@ -41,7 +41,7 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 	return store
 }
 
-// markedBucket has only a mark: "STORE NONCE READ-ONLY [JOURNAL STAMP]".
+// heartbeatBucket is a fake bucket that stores only a heartbeat: "STORE NONCE READ-ONLY [JOURNAL STAMP]".
 type markedBucket struct {
 	storage.Blobs
 	mark string
@@ -54,7 +54,7 @@ func (b *markedBucket) WriteMark(_ context.Context, _, text string) error {
 	return nil
 }
 
-// startGate takes the steps of a gate's start. Its store has the ID "own", and its journal the ID "none".
+// startGate runs the ownership steps of gate startup. The store's ID is "own", and the journal's ID is "none".
 func startGate(t *testing.T, content map[string]any, bucket *markedBucket) *Claim {
 	store := storeWith(t, content)
 	path := filepath.Join(t.TempDir(), "journal")
@@ -103,7 +103,7 @@ func TestOnlyOriginalDeletes(t *testing.T) {
 	}
 }
 
-// renewedBucket is the bucket of a gate that still runs.
+// renewedBucket simulates a bucket whose heartbeat another gate keeps renewing.
 type renewedBucket struct{ *markedBucket }
 
 func (renewedBucket) ReadMark(context.Context, string) (string, error) {

@@ -32,14 +32,14 @@ type fileHistory struct {
 type pastVersion struct {
 	key     string // the key in the trash; empty for the live version
 	row     rows.TrashItem
-	wanted  bool // the holder has not deleted this very version
+	wanted  bool // this specific version has not been deleted by the holder
 	changed bool // the row must be written back
 }
 
 // counter returns the counter of the version's last store, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.StoredCounter(), v.row.File.Act) }
 
-// readHistory reads the live file at a target, and its versions in the trash under keys.
+// readHistory reads the live file at the target, and the trashed versions stored under keys.
 func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
 	h := new(fileHistory)
 	if live := t.File(at); live != nil {
@@ -108,8 +108,8 @@ func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed
 		}
 	}
 
-	// The file exists unless the holder has deleted the current version, or the newest event is the delete of a lost one.
-	// The calls of Swap change no total usage and have no deletion's counter to record, so they pass zeros.
+	// The file exists unless the holder has deleted the current version, or the newest event is the deletion of a lost version.
+	// The Swap calls pass zeros, because they leave total usage unchanged and have no deletion counter to record.
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {

@@ -14,15 +14,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// matcher finds the rows that journal entries are about. An entry names its subject only by a hash, its alias, so the store
-// must be scanned for it.
+// matcher finds the rows that journal entries refer to. An entry names its subject only by a hash, its alias, so the store must
+// be scanned for it.
 //
-// Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are
-// divided by alias, and matched part by part. The journal and the store are each read once.
+// Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are divided by
+// alias, and matched part by part. The journal and the store are each read once.
 type matcher struct {
-	entries spool.Spool // their texts
+	entries spool.Spool // journal entries in text form
 	rows    spool.Spool // alias + " " + key
-	named   []bool      // by the hash of an alias: false if no entry has it; nil while there are no entries
+	named   []bool      // filter indexed by alias hash: false if no entry has that alias; nil until the first entry
 	erases  bool        // some entry erases a customer
 }
 
@@ -61,7 +61,7 @@ func (m *matcher) addRow(subject, key string) error {
 	return m.rows.Add(hash%spool.Parts, subject+" "+key)
 }
 
-// addRows adds every account, customer, invitation and place of the store.
+// addRows adds every account, customer, invitation and folder in the store.
 func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.Raw) error {
 		if err := m.addRow(rows.Alias(id), rows.PrefixAccount+id); err != nil || !m.erases {

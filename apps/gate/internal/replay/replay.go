@@ -17,29 +17,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file repairs a store that has lost writes, as after a restore from a backup. The journal is a file outside the store,
-// with an entry for each revocation, deletion, block and the like. Replaying it keeps these in force.
+// This file repairs a store that has lost writes, as after a restore from a backup. The revocation journal is a file outside the
+// store, with an entry for each revocation, deletion, block and the like. Replaying it keeps these in force.
 //
-// A place is the folder of one of a holder's strands. Deleted places and files stay in the trash until they are purged.
+// Deleted folders and files stay in the trash until they are purged.
 //
-// An entry's counter rises within the holder's account, and is about the time in microseconds. A row keeps the
-// counter of the last entry that changed it, in the field Act (BlockAct in an account). Comparing the two counters tells
-// whether an entry is newer than the row.
+// An entry's counter rises within the holder's account, and is approximately the time in microseconds. A row keeps the counter of
+// the last entry that changed it, in the field Act (BlockAct in an account). Comparing the two counters shows whether an entry is
+// newer than the row.
 
-// Replayer applies journal entries to a store that may have lost them. An entry changes only rows that are older than the
-// entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
-// upstream storage server.
+// Replayer applies journal entries to a store that may have lost them. An entry changes only rows that are older than the entry,
+// so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an upstream
+// storage server.
 //
-// An ending, which revokes or replaces a grant, is applied at once, and so is a claim on a folder. Other entries name their
-// subject (a place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
+// Entries that end a grant (by revoking or replacing it) or claim a folder are applied immediately. Other entries name their
+// subject (a folder, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type Replayer struct {
 	store   rows.Store
 	trash   *trash.Bin
 	now     func() time.Time
 	tempDir string
-	Stored  map[string]bool // texts of entries that the store is known to have
+	Stored  map[string]bool // entries to skip, in text form, because the store already has them
 
-	Endings, Others int // how many endings, and how many other entries, have changed something
+	Endings, Others int // how many grant endings, and how many other entries, changed the store
 }
 
 // New returns a Replayer for a store. A long journal needs a temporary file in tempDir.
@@ -66,7 +66,7 @@ func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
 	return cmp.Or(err, badLine)
 }
 
-// read applies an ending or a claim, and passes any other entry to m.
+// read applies an entry that ends a grant or claims a folder. It queues any other entry in m.
 func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -92,7 +92,7 @@ func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error 
 	return err
 }
 
-// apply applies entries, which are sorted newest first, to their subject in the row with this key.
+// apply applies entries, which are sorted newest first, to the row with this key.
 func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entry) error {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {
@@ -111,15 +111,15 @@ func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entr
 	return r.placeAndFiles(ctx, p, entries)
 }
 
-// placeAndFiles applies the entries for a place, and then those for its files.
+// folderAndFiles applies the entries for a folder, and then the entries for its files.
 func (r *Replayer) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
 	byName := map[string][]journal.Entry{}
 	for _, a := range all {
 		byName[a.Name] = append(byName[a.Name], a)
 	}
 
-	entries := byName[""] // for the place itself
-	// Apply the place's newest delete or undelete. Then purge the place, if a purge is its newest entry of all.
+	entries := byName[""] // for the folder itself
+	// Apply the folder's newest delete or undelete. Then purge the folder if its newest entry is a purge.
 	if i := slices.IndexFunc(entries, func(a journal.Entry) bool { return a.Kind != journal.EntryPurge }); i >= 0 {
 		if err := r.place(ctx, p, entries[i]); err != nil {
 			return err
@@ -163,8 +163,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 		}
 
 		// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
-		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
-		// a place that is newer than the erase shows that the customer has returned.
+		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case, a folder
+		// that is newer than the erase shows that the customer has returned.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.PlacesOf(passport), func(p rows.Place) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
@@ -178,8 +178,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	return erase.Repeat(ctx, r.store, r.now, passport)
 }
 
-// cancel removes an invitation that was cancelled, whose customer was erased, or whose redemption the store has lost. key is that
-// of one of its rows.
+// cancel removes an invitation that was cancelled, whose customer was erased, or whose redemption the store has lost. key
+// identifies one of the invitation's rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.Redeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
@@ -192,7 +192,7 @@ func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journ
 	})
 }
 
-// place applies a place's newest delete or undelete, unless the place has a newer one.
+// folder applies a folder's newest delete or undelete, unless the stored row is newer.
 func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
@@ -205,7 +205,7 @@ func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) 
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
 			r.trash.DeletePlace(t, current, last.Version)
-			if last.Version == journal.ByProvider { // the provider deleted the place, not its holder
+			if last.Version == journal.ByProvider { // the provider deleted the folder, not its holder
 				trash.MarkRemoved(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
@@ -219,8 +219,8 @@ func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) 
 	})
 }
 
-// purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
-// can finish an interrupted purge.
+// purgeFolder permanently removes a folder, including its files in the trash. It removes the folder's row last, so that the next
+// replay can finish an interrupted purge.
 func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
 	r.Others++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
@@ -249,7 +249,7 @@ func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.E
 	}
 }
 
-// purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
+// purgeFolderBatch removes one batch of a folder's files, and reports whether the folder is gone.
 func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
 	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
@@ -268,13 +268,13 @@ func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge jour
 	return done, err
 }
 
-// files applies the entries for the files of a place. byName has them by the alias of the file's name.
+// files applies the entries for the files in a folder. byName is keyed by the alias of the file name.
 func (r *Replayer) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
 	subject := p.Alias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
 	// Find the names behind the aliases, among the live files and in the trash.
-	found := map[string][]string{} // by name: the keys of its versions in the trash
+	found := map[string][]string{} // file name -> keys of its versions in the trash
 	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.Raw) error {
 		if byName[rows.Alias(subject, name)] != nil {
 			found[strings.Clone(name)] = nil

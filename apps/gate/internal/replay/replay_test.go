@@ -42,7 +42,7 @@ var (
 	target = rows.Target{Holder: place.Holder, Path: place.Path, Name: "file"}
 )
 
-// lineOf turns "COUNTER KIND OBJECT" into a line of a journal. The object is the account, the place, or a version of the file.
+// lineOf turns "COUNTER KIND OBJECT" into a journal line. OBJECT is "account", "place" (the folder), or a version of the file.
 func lineOf(t *testing.T, text string) string {
 	var object string
 	entry := journal.NewEntry(place, "", "")
@@ -78,8 +78,8 @@ func fileStatus(txn *rows.Txn) string {
 	return "gone"
 }
 
-// The store has an account, a place and the version v1 of a file, all as of the counter 10. It has lost v2. The entries may be in
-// one journal, or in those of several gates, which replay them in any order and more than once.
+// The store has an account, a folder and version v1 of a file, all at counter 10. It has lost v2. The entries may be in one
+// journal, or in the journals of several gates, which replay them in any order and more than once.
 func TestReplayInAnyOrder(t *testing.T) {
 	for entries, want := range map[string]string{
 		"9 delete v1":                  "live",

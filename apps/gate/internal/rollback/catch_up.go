@@ -10,15 +10,15 @@ import (
 
 // This file decides which part of its journal a gate replays, at its start and after a rollback.
 
-// catchUp replays the journal from a byte offset. awaited says that History.Waiting lists this journal, and catchUp then
-// removes it from there.
+// catchUp replays the revocation journal from a byte offset. awaited is true if History.Waiting lists this journal, in which case
+// catchUp removes it from the list.
 func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error {
 	size, err := gd.journal.Size()
 	if err != nil {
 		return err
 	}
 
-	truncated := size < offset // the store has seen more of this journal than the file has now
+	truncated := size < offset // the file is shorter than the offset recorded in the store
 	hadOffset := offset > 0
 	if truncated {
 		offset = 0
@@ -38,10 +38,10 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
 
-	// The replay has found entries that the store lacked. Is that a rollback? If the gate has the stamps of its last run,
-	// they have answered that already, and the entries are just revocations that the store failed to save. Without stamps
-	// the gate cannot tell, and assumes a rollback. The exception is a store without an offset: it is from an earlier
-	// release, which left unsaved revocations behind in normal operation.
+	// Decide whether entries missing from the store indicate a rollback. If the gate has the stamps from its last run, it has
+	// already checked for a rollback, and the entries are just revocations that the store failed to save. Without stamps it
+	// assumes a rollback. The exception is a store without an offset: it is from an earlier release, which left unsaved
+	// revocations behind in normal operation.
 	lostEntries := hadOffset && changed > 0
 	if gd.stampsMissing && lostEntries && !awaited {
 		seen, knownRestore := gd.stamps.snapshot()
@@ -50,7 +50,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 
 	if awaited {
 		err := gd.heartbeat(ctx, func(past *History) {
-			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
+			// Entries may be missing, so grants must stay paused. No journal has the placeholder ID unreadable, so no gate clears
+			// that entry.
 			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
 			}
@@ -66,8 +67,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	return nil
 }
 
-// replayFrom replays the journal after offset, without the entries that the store is known to have. Any other entry costs a
-// scan of all customers.
+// replayFrom replays the journal after offset. It skips entries that the store is known to have, because replaying an entry can
+// require a scan of all customers.
 func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) (changed int, _ error) {
 	s := gd.internalStore()
 	stored := map[string]bool{}
@@ -80,7 +81,8 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 			return nil
 		}
 
-		// After a crash, the entries since the last heartbeat still have the jobs that were committed with their changes.
+		// After a crash, each entry since the last heartbeat still has its journal job, which was committed together with the
+		// change. So a pending job proves that the store has the entry.
 		jobs := rows.PrefixJob + rows.TimeKey(rows.AtOnce) + "/" + string(rows.JobJournal) + "/"
 		for _, e := range rows.Scan[rows.Raw](t, jobs, "", 100*rows.PageSize) {
 			stored[e.Key] = true

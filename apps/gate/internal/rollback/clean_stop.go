@@ -19,8 +19,8 @@ import (
 // deletion. So each running gate reads these records at every check of the store, and after a rollback relies on the ones
 // that it last saw (Guard.stopped).
 type cleanStop struct {
-	Time int64 // of the gate's last heartbeat, the timestamp that a running gate regularly writes to the store
-	Size int64 // of its journal
+	Time int64 // Unix time of the gate's last heartbeat in the store
+	Size int64 // size of the gate's journal, in bytes
 }
 
 // recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
@@ -52,8 +52,9 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 	return sizes
 }
 
-// hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
-// stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
+// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. That is the case if that
+// gate was already stopped at the last check before the rollback, and the store's offset has reached the end of its journal. The
+// caller holds checkLock.
 func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64

@@ -17,8 +17,8 @@ import (
 )
 
 // A store can be rolled back, that is, lose committed writes, as in a database failover. A lost revocation would give a company
-// its access back. So the gate also appends each revocation and deletion to a file of its own, the journal. When it finds that
-// the store was rolled back, it replays the journal: it applies the entries to the store again.
+// its access back. So the gate also appends each revocation and deletion to a local file, the revocation journal. When it finds
+// that the store was rolled back, it replays the journal: it applies the entries to the store again.
 
 // Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
 // (apps/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
@@ -31,7 +31,7 @@ type Guard struct {
 
 	journal   *journal.File
 	stamps    *stamps
-	reconnect storage.Reconnector // nil for a store in a file
+	reconnect storage.Reconnector // nil for an embedded, file-based store
 	replay    ReplayFunc
 	now       func() time.Time
 	log       *slog.Logger
@@ -42,46 +42,45 @@ type Guard struct {
 
 	state atomic.Pointer[RestoreState] // replaced by a new pointer whenever earlier reads may be wrong
 
-	// pending has the endings of grants (revocations and replacements) that are in the journal, but that the store failed to
-	// save. It maps a grant.Name to a journal.Ending.
+	// pending holds the grant revocations and replacements that are in the journal, but that the store failed to save. It maps a
+	// grant.Name to a journal.Ending.
 	pending sync.Map
 
-	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a regular write that tells other
-	// gates that this one runs, and how much of its journal the store has.
+	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a periodic write to the store. It
+	// shows other gates that this gate is running, and how much of its journal the store contains.
 	dirty atomic.Bool
 
 	replaced atomic.Bool // the last verification found a different store
 
 	mu sync.Mutex
 
-	// An update stores each journal entry as a job row too, in case the append fails. These are the keys of the rows whose
-	// entries have reached the journal. The next heartbeat deletes the rows.
+	// An update also stores each journal entry as a job row, in case the append fails. journaledKeys lists the job rows whose
+	// entries have reached the journal. The next heartbeat deletes these rows.
 	journaledKeys []string
 
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
 	// Both flags are cleared by the first replay.
 	needsReplay   bool
-	stampsMissing bool // the gate has no stamps from its last run that apply to this store
+	stampsMissing bool // no stamps saved by the gate's last run apply to this store
 
 	lastHeartbeat  time.Time
-	journalWarning string           // a warning about the journal, until the next start
-	stopped        map[string]int64 // journal sizes of the gates that were shut down at the last verification
+	journalWarning string           // reported by Check until the gate restarts
+	stopped        map[string]int64 // journal ID -> size, for the gates that were shut down at the last verification
 	closing        bool
 }
 
-// RestoreState is what requests need to know about the store's restores and rollbacks.
+// RestoreState is the part of the store's restore and rollback history that request handling depends on.
 type RestoreState struct {
-	restored int64 // the time of the last one; 0 if there was none
+	restored int64 // Unix time of the last restore or rollback; 0 if there was none
 
 	// A grant is paused if its rows.Grant.Restored is older than this time. A paused grant allows nothing, because the store may
 	// have lost its revocation.
 	paused int64
 }
 
-// ReplayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
+// ReplayFunc applies the lines of a revocation journal to a store. It skips the entries whose text is a key of stored.
 type ReplayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
 
-// Options are the settings of a Guard.
 type Options struct {
 	Replay   ReplayFunc
 	Now      func() time.Time
@@ -89,8 +88,8 @@ type Options struct {
 	ReadOnly bool // gate.Config.ReadOnly
 }
 
-// NewGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
-// That run may have been on another store.
+// NewGuard returns a guard that owns the journal j. last is the content of the marker file, in which the gate's previous run
+// saved its stamps. That run may have used a different store.
 func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last Marker) (*Guard, error) {
 	gd := &Guard{
 		Rows:    s.Rows,
@@ -135,7 +134,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	return gd, nil
 }
 
-// KeepSavingMarker keeps the marker file up to date until ctx is cancelled.
+// SaveMarkerFileLoop keeps the marker file up to date until ctx is cancelled.
 func (gd *Guard) KeepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
 
 // Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
@@ -170,7 +169,6 @@ var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.
 // CheckLockTimeout is how long a request waits for a verification that another goroutine is running.
 const CheckLockTimeout = 5 * time.Second
 
-// withCheckLock runs fn while it holds checkLock.
 func (gd *Guard) withCheckLock(ctx context.Context, fn func() error) error {
 	select {
 	case gd.checkLock <- struct{}{}:
@@ -212,8 +210,8 @@ func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
 	}
 }
 
-// EffectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
-// a rollback.
+// EffectiveDeposit returns the state of a grant, adjusted for two things that its row does not show: a revocation or replacement
+// that the store failed to save, and the pause after a rollback.
 func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
@@ -225,8 +223,8 @@ func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposi
 	return d
 }
 
-// AddPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
-// to the journal.
+// AddPendingEnding enforces a grant's revocation or replacement at this gate although the store failed to save it. It reports
+// whether the entry was written to the journal.
 func (gd *Guard) AddPending(ending journal.Ending) bool {
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
 	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
@@ -263,8 +261,8 @@ func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return errVerifying
 }
 
-// updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
-// verified first.
+// updateOnce makes a single attempt for Update. It returns errUnverified or errRolledBack, without running fn, if the store must
+// be verified first.
 func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
 	defer gd.dirty.Store(true)
 

@@ -1,6 +1,6 @@
 package rollback
 
-// This file has what the rest of the gate may ask a Guard about the store. Nothing here does I/O.
+// This file holds the Guard's accessors for the state of the store. None of them does I/O.
 
 // StoreID returns the id of the store that the gate started with.
 func (gd *Guard) StoreID() string { return gd.stamps.storeID }
@@ -14,7 +14,7 @@ func (gd *Guard) CurrentState() *RestoreState { return gd.state.Load() }
 // LastRestore returns the Unix time of the last restore or rollback, or 0.
 func (gd *Guard) LastRestore() int64 { return gd.state.Load().restored }
 
-// LastWrite returns when the gate last wrote customer data, as in Marker.LastWrite.
+// LastWrite returns when the gate last wrote customer data, in the format of MarkerFile.LastWrite.
 func (gd *Guard) LastWrite() int64 { return gd.stamps.lastWrite.Load() }
 
 // OwnStamp returns the last committed stamp of the guard's own updates, such as heartbeats.

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// ErrWrongStore says that the store, the journal, the files directory, the bucket or the upstream lacks data that the gate
-// had. See gate.Config.AcceptLoss.
+// ErrWrongStore means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
+// had written. See gate.Config.AcceptLoss.
 var ErrWrongStore = errors.New("the gate's data is missing")
 
-// ErrStoreReplaced says that the store is no longer the one that the gate started with.
+// ErrStoreReplaced means that the store is no longer the one that the gate started with.
 var ErrStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
 	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)
 
@@ -25,11 +25,12 @@ const (
 // Loss is a part of the gate's data that is missing.
 type Loss struct {
 	Part      string
-	Cause     string // with advice on finding the data
+	Cause     string // for the operator; includes advice on finding the data
 	LastWrite int64  // when that data was last written, in Unix seconds; 0 if unknown
 }
 
-// WrongStore returns ErrWrongStore with the causes, and with the flag that accepts exactly these losses.
+// WrongStoreError wraps ErrWrongStore in a message that lists each loss's cause, and the --accept-loss argument that accepts
+// exactly these losses.
 func WrongStore(now time.Time, losses ...Loss) error {
 	var causes, parts []string
 	for _, l := range losses {

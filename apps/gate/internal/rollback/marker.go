@@ -13,15 +13,15 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store cannot tell that
-// itself. So the gate keeps a few facts about the store in a file outside of it, and compares them with the store when it starts.
+// A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store alone cannot reveal
+// that. So the gate keeps a few facts about the store in a separate marker file, and compares them with the store when it starts.
 
-// Marker is the content of that file, *.seen. It lies beside the journal, the gate's own file of revocations and deletions.
+// MarkerFile is the content of the marker file, *.seen, which is stored next to the revocation journal.
 //
-// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. That raises no
-// false alarm, because the gate objects only to a store that is behind the file.
+// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. That raises no false
+// alarm, because the gate rejects only a store that is behind the file.
 //
-// The file has two lines, of which earlier releases know only the first:
+// The file has two lines. Earlier releases read only the first:
 //
 //	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of the preceding fields>
 //	<LastWrite> <CRC-32 of the first line's CRC and LastWrite>
@@ -41,23 +41,23 @@ type Marker struct {
 	LastWrite int64
 }
 
-// UnknownTime is a special value of Marker.LastWrite. It is the earliest time that is not 0, so any restore or migration
-// counts as having come after it.
+// UnknownTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any restore
+// or migration is treated as later than the write.
 const UnknownTime = 1
 
 // markerSuffix is appended to the journal's path to give the marker file's path.
 const markerSuffix = ".seen"
 
-// ReadMarker reads the marker file of the journal with this path and id. If the file is missing, damaged or belongs to another
-// journal, the marker is zero and there is no error. The only error is a failure to read the file.
+// ReadMarkerFile reads the marker file of the journal with this path and ID. If the file is missing, damaged or belongs to
+// another journal, it returns a zero MarkerFile and no error. The only error is a failure to read the file.
 func ReadMarker(path, journalID string) (marker Marker, _ error) {
 	text, err := os.ReadFile(path + markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, nil
 	}
 
-	// Any other read error leaves no valid text. So one of the next two checks fails, and returns err with the zero marker.
-	// If the file was read but is invalid, they return a nil err.
+	// After any other read error the text is invalid, so one of the next two checks fails and returns that error. If the file was
+	// read but is invalid, they return a nil error.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -93,8 +93,8 @@ func (f Marker) encode(journalID string) []byte {
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.Checksum(sum+written))
 }
 
-// MarkerOf reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
-// customers.
+// MarkerFileOf reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
+// customers, so LastWrite is set to UnknownTime.
 func MarkerOf(j *journal.File) (Marker, error) {
 	marker, err := ReadMarker(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
@@ -104,11 +104,10 @@ func MarkerOf(j *journal.File) (Marker, error) {
 	return marker, err
 }
 
-// MissingFrom reports whether a store lacks data that the gate wrote in its last run. storeRow is the row in which that store
-// describes itself.
+// DataMissingFrom reports whether the store that storeRow describes lacks data that the gate wrote in its last run.
 //
-// A store with another id than in the last run can still have the data: it may have been filled from the old one, by a migration
-// or by restoring a backup. It is accepted if that happened after the gate's last write.
+// A store whose ID differs from the last run's can still have the data: it may have been filled from the old store, by a
+// migration or by restoring a backup. It is accepted if that happened after the gate's last write.
 func (f Marker) MissingFrom(storeRow rows.Gate) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store

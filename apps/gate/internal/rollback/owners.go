@@ -6,20 +6,20 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// A database that was copied with its own tools, such as pg_dump, has the same rows as the original. But other gates run on
-// it. So the store lists its owners: the gates whose jobs may delete files. A gate is known by the id of its journal.
+// A database copied with a tool such as pg_dump has the same rows as the original, but different gates run on it. So the store
+// lists its owners: the gates whose jobs may delete files. A gate is identified by the ID of its revocation journal.
 //
-// An owner adds each gate whose heartbeat it finds in the store. No owner runs on a copy, so nobody adds the copy's gates.
+// An owner adds each gate whose heartbeat it finds in the store. No owner runs on a copy, so the copy's gates are never added.
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // rows.Gate.StoreID. A restore changes that id, which voids the list in the backup
+	Store    string // rows.Gate.StoreID. A restore changes the ID, which invalidates the restored list
 	Journals []string
 	Branch   string `cbor:",omitempty"` // see OwnersBranch
 }
 
-// readOwners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
-// gates that have run on the store.
+// readOwners returns the store's owners, and whether that list is stored. If no list is stored yet, as after an upgrade, the
+// owners are the gates that have run on the store.
 func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
@@ -51,7 +51,7 @@ func OwnersBranch(t *rows.Txn, storeID string) string {
 	return ""
 }
 
-// AddOwners makes owners of the gate with this journal, and of all gates that have run on the store.
+// AddOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
 func AddOwners(t *rows.Txn, storeID, journal, branch string) {
 	all := append(knownJournals(t), journal)
 	slices.Sort(all)
@@ -65,7 +65,8 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	return !upToDate && IsOwner(t, storeID, journal)
 }
 
-// updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
+// updateOwners brings the stored list of owners up to date. Call it before each heartbeat: in a store without a list, writing a
+// heartbeat would make any gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		AddOwners(t, storeID, journal, OwnersBranch(t, storeID))

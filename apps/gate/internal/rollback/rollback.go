@@ -25,27 +25,29 @@ import (
 // "restored" have the time of either.
 
 const (
-	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
+	// heartbeatInterval is how often an idle gate writes to its store. The write proves that the gate is able to store a
+	// revocation.
 	heartbeatInterval = 10 * time.Second
-	// JournalInUse is how long after its gate's last heartbeat a journal counts as in use.
+	// JournalActivePeriod is how long a journal is considered in use after its gate's last heartbeat.
 	JournalInUse = time.Hour
 	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
 	maxLost = 16
-	// showLost is how long holders are shown a lost span.
+	// showLost is how long holders are told about a time span in which writes were lost.
 	showLost = 90 * 24 * time.Hour
-	// unreadable replaces the id, in History.Waiting, of a journal that could not be replayed completely.
+	// unreadable is the placeholder ID in History.Waiting for a journal that could not be replayed completely.
 	unreadable = "unreadable"
 )
 
 // History is the row that records what the store has lost through restores and rollbacks.
 type History struct {
-	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
-	Waiting map[string]int64 `cbor:",omitempty"` // by id of a journal that is not yet replayed: the time of the restore
+	Lost    [][2]int64       `cbor:",omitempty"` // [from, to] in Unix seconds, oldest first
+	Waiting map[string]int64 `cbor:",omitempty"` // ID of a journal that is not yet replayed -> time of the restore
 
 	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
-// AddLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
+// AddLostSpan records a time span in which writes were lost, and merges it with the spans that it overlaps. It must end after all
+// recorded spans.
 func (r *History) AddLostSpan(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
@@ -60,7 +62,7 @@ func (r *History) AddLostSpan(from, to int64) {
 	}
 }
 
-// LostAfter returns the start of the first span that was lost later than the restore or rollback at the given time.
+// FirstLossAfter returns the start of the first span that was lost in a restore or rollback after the one at time restored.
 func (r History) LostAfter(restored int64) (from int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > restored+1 { // a span ends at most a second after its restore
@@ -70,7 +72,7 @@ func (r History) LostAfter(restored int64) (from int64, found bool) {
 	return 0, false
 }
 
-// ReadHistory returns what the store has lost so far.
+// ReadHistory returns the store's record of restores and rollbacks.
 func ReadHistory(t *rows.Txn) (r History) {
 	t.Get(rows.KeyRollbacks, &r)
 	return r
@@ -84,19 +86,19 @@ func (r History) waitingSince() (last int64) {
 	return last
 }
 
-// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
-// may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
+// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal may
+// record the undelete of a file that the store still has in the trash. So nothing is purged from the trash for
 // accounts.KeepDeleted after that time.
 func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// LostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
-// strands. A span does not concern a holder whose places are all newer. A holder without places gets all spans, since the
-// places themselves may have been lost.
-func (r History) LostSpansFor(ownPlaces []rows.Place, now time.Time) (all []vault.Span) {
+// LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
+// omitted if all the folders were created after it. A holder without folders gets all spans, since the folders themselves may
+// have been lost.
+func (r History) LostSpansFor(ownFolders []rows.Place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
-		concerned := len(ownPlaces) == 0 || slices.ContainsFunc(ownPlaces, func(p rows.Place) bool { return p.Created <= span[1] })
+		concerned := len(ownFolders) == 0 || slices.ContainsFunc(ownFolders, func(p rows.Place) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			all = append(all, vault.Span{From: from, To: to})
 		}
@@ -146,7 +148,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 
 		var storeRow rows.Gate
 		var past History
-		var offset int64 // up to which byte the store has this gate's journal
+		var offset int64 // the store contains this gate's journal up to this byte
 		var behind bool
 		var stopped map[string]int64 // the gates that have shut down cleanly
 		err := gd.stamps.store.View(ctx, func(t *rows.Txn) error {
@@ -210,8 +212,8 @@ func (gd *Guard) adoptRestoreState(restored int64, past History) {
 	}
 }
 
-// recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
-// this gate remembers. knownRestore is the time of the last restore or rollback that this gate knows of.
+// recordRollback records in the store that it was rolled back, and which journals must be replayed. seen holds the stamps that
+// this gate remembers. knownRestore is the time of the last restore or rollback that this gate has observed.
 func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
 	var storeRow rows.Gate
 	var from int64
@@ -228,7 +230,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
 			past.AddLostSpan(from, storeRow.Restored+1)
-			storeRow.Tokens = nil // the lost writes may have ended these secrets
+			storeRow.Tokens = nil // the lost writes may have retired these token secrets
 			t.Put(rows.KeyGate, storeRow)
 		}
 
@@ -248,8 +250,8 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 	return nil
 }
 
-// awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
-// at which the loss began, at the earliest.
+// awaitJournals adds to past.Waiting each journal that may contain entries that the store has lost. It returns the earliest time
+// at which the loss can have begun.
 func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lostSince int64) {
 	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
@@ -288,13 +290,14 @@ func (gd *Guard) hasPending() bool {
 	return false
 }
 
-// heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. Right after a
-// replay, the caller passes afterReplay to edit the rollbacks row in the same transaction. Otherwise afterReplay is nil.
+// heartbeat records in the store that this gate's journal is in use, and the journal offset up to which the store has every
+// entry. Right after a replay, the caller passes afterReplay to edit the History row in the same transaction. Otherwise
+// afterReplay is nil.
 func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) error {
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	journaledKeys := gd.journaledKeys // before the size, so that each entry after the stored offset keeps its job
+	journaledKeys := gd.journaledKeys // read before the size, so that each entry past the stored offset keeps its job
 	gd.mu.Unlock()
 
 	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.

@@ -39,7 +39,7 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 }
 
 func TestMarkerDetectsWrongStore(t *testing.T) {
-	const written = 100_000_000 // the second 100
+	const written = 100_000_000 // Unix time 100, in microseconds
 	marker := Marker{store: "own", LastWrite: written}
 
 	for name, test := range map[string]struct {
@@ -79,13 +79,13 @@ func TestLostSpansMerge(t *testing.T) {
 	}
 }
 
-// A gate that remembers the stamp 5 starts on a store which it shares with another gate.
+// A gate whose marker file has the stamp 5 starts on a store that it shares with another gate.
 func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
 		stamp        int64
 		otherIdle    time.Duration    // the age of the other gate's heartbeat
-		stopped      map[string]int64 // the size of its journal, of which the store has 100 bytes
+		stopped      map[string]int64 // the other gate's journal size at its clean stop; the stored offset is 100
 		lost, paused bool
 	}{
 		"no loss":                     {stamp: 5},

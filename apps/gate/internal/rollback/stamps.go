@@ -34,7 +34,7 @@ type stamps struct {
 	now       func() time.Time
 	file      *os.File      // the marker file; nil if there is none
 	changed   chan struct{} // wakes saveLoop
-	lastWrite atomic.Int64  // when the gate last wrote customer data, in microseconds; 0 while there is none
+	lastWrite atomic.Int64  // Unix microseconds of the gate's last write of customer data; 0 if there is no such data
 
 	mu       sync.Mutex
 	seen     []int64 // the last committed stamp, by slot
@@ -71,14 +71,13 @@ func (s *stamps) save() error {
 	return err
 }
 
-// recordWrite advances lastWrite.
 func (s *stamps) recordWrite() {
 	now := s.now().UnixMicro()
 	s.change(func() { s.lastWrite.Store(max(s.lastWrite.Load()+1, now)) })
 }
 
-// recordHasCustomers makes lastWrite non-zero if the store has any customer's folder, even if only other gates have written
-// to it. The next start then refuses an empty store.
+// recordHasCustomers makes lastWrite non-zero if the store contains any folder, even if only other gates have written to it. The
+// gate then refuses to start on an empty store.
 func (s *stamps) recordHasCustomers(t *rows.Txn) {
 	if s.lastWrite.Load() == 0 && t.HasPlaces() {
 		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownTime) })
@@ -148,7 +147,7 @@ func stampKey(journal string, slot int) string {
 	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
-// StoredStamp returns the stamp that the store has for the heartbeats of the gate with this journal.
+// StoredStamp returns the stored stamp for the Guard's own updates (such as heartbeats) at the gate with this journal.
 func StoredStamp(t *rows.Txn, journal string) (stamp int64) {
 	t.Get(stampKey(journal, guardSlot), &stamp)
 	return stamp
@@ -170,8 +169,8 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// forget resets the stamps in seen, once the rollback that lost them is recorded in the store. It keeps stamps that have
-// risen since.
+// forget resets the remembered stamps that still equal those in seen. It is called once the rollback that lost them is recorded
+// in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {
@@ -183,7 +182,7 @@ func (s *stamps) forget(seen []int64, restored int64) {
 	})
 }
 
-// errRolledBack says that an update found a lower stamp than expected, and did not run.
+// errRolledBack means that an update did not run, because it found a lower stamp than expected.
 var errRolledBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
 
 // update runs fn in a transaction, and raises the slot's stamp if fn writes.
@@ -207,7 +206,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 				return err
 			}
 
-			// A stamp is at least the time, so that it does not repeat a value that a rollback has lost.
+			// A stamp is at least the current time in microseconds, so that it never repeats a value lost in a rollback.
 			stamp = max(stamp+1, s.now().UnixMicro())
 			t.Put(key, stamp)
 			return nil
@@ -226,7 +225,7 @@ type stampedTx struct {
 	wrote             bool
 	wroteCustomerData bool     // it has written a row under a prefix in customerData
 	entries           []string // to append to the journal after the commit
-	jobKeys           []string // the keys of the stored jobs that append the entries, should the gate crash before it does
+	jobKeys           []string // keys of the job rows that append the entries if the gate crashes first
 }
 
 var _ journal.Collector = (*stampedTx)(nil)

@@ -12,14 +12,14 @@ import (
 
 // This file encodes and decodes rows as CBOR, and protects the rows that control access with a checksum.
 
-// checksumMember begins the last member of a checksummed row's CBOR map. The member is named "~crc", and holds the CRC-32C
-// of the row's key and of all preceding bytes. An earlier release ignores the member, and drops it when it rewrites the row.
-// So a row without a checksum can be valid.
+// checksumMember is the encoded start of the last member in a checksummed row's CBOR map. The member is named "~crc", and holds
+// the CRC-32C of the row's key and of all preceding bytes. An earlier release ignores the member, and drops it when it rewrites
+// the row. So a row without a checksum can be valid.
 //
-// The member is found by its position at the end of the row, not by decoding. A flipped bit therefore has one of two
-// effects. In the data or the CRC, it fails the checksum. In checksumMember itself, it makes the row look as if it had no
-// checksum, but the data are then intact. No text field can imitate these bytes, because they are not valid UTF-8.
-const checksumMember = "\x64~crc\x81\x44" // the name, and an array with one string of four bytes
+// The member is found by its position at the end of the row, not by decoding. A flipped bit therefore has one of two effects. In
+// the data or the CRC, it fails the checksum. In checksumMember itself, it makes the row look as if it had no checksum, but the
+// data are then intact. No text field can imitate these bytes, because they are not valid UTF-8.
+const checksumMember = "\x64~crc\x81\x44" // CBOR for the name, then an array header and a 4-byte string header
 
 // checksummed is implemented by the row types that get a checksum. Such a type must be a struct with fewer than 23 fields,
 // so that the first byte of its encoding holds the number of members.

@@ -6,20 +6,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A restore loses the places and the remains that are newer than its backup, but their folders stay at the upstream. So the
-// journal also records whose files a folder has. The journal outlives an erased customer, and therefore names both by their
-// aliases.
+// A restore loses the Folder and Leftovers rows that are newer than its backup, but the files stay at the upstream. So the
+// revocation journal also records which customer's files each upstream folder holds. The journal outlives an erased customer, and
+// therefore identifies both the customer and the folder by their aliases.
 
-// Claim says whether a folder at the upstream may have a customer's files.
+// Claim records whether a folder at the upstream may contain a customer's files.
 type Claim struct {
-	Customer, Folder string // PassportAlias and FolderAlias
+	Customer, Folder string // PassportAlias and UpstreamFolderAlias
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
 
-	// Reserved is true if the store may have neither a place nor remains for the folder. The claim then keeps the folder from other
-	// passports, and leads an erasure to it.
+	// Reserved is true if the store may have neither a Folder nor a Leftovers row for the upstream folder. The claim then
+	// prevents other passports from getting the folder, and lets an erasure find it.
 	Reserved bool   `cbor:",omitempty"`
-	Name     string `cbor:",omitempty"` // of a reserved folder, if the store knows it
+	Name     string `cbor:",omitempty"` // the real name of a reserved folder, if known
 }
 
 // ClaimState is the state of a Claim. It is empty for a claim that was never recorded.
@@ -28,16 +28,16 @@ type ClaimState string
 // The states of a claim.
 const (
 	Assigned ClaimState = "assigned" // the provider has given the folder to the customer
-	Left     ClaimState = "left"     // the place is deleted, and its folder has Remains
-	Doubted  ClaimState = "doubted"  // an erasure has kept the folder, because it may be somebody else's
+	Left     ClaimState = "left"     // the Folder row is deleted, but the upstream folder has Leftovers
+	Doubted  ClaimState = "doubted"  // an erasure has kept the folder, because it may belong to another customer
 	Released ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
 )
 
 // IsHeld reports whether the claim was recorded, and not released.
 func (c Claim) IsHeld() bool { return c.State != "" && c.State != Released }
 
-// FolderAlias returns the path that stands for a folder in the journal. It has the hash of each parent and then the folder's own,
-// so aliases overlap exactly if their folders do.
+// UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. It consists of the hash of
+// each parent followed by the folder's own hash, so one alias is a prefix of another exactly when the folders are nested.
 func FolderAlias(folder string) string {
 	var hashes []string
 	for above := range PathsIn(folder + "/") {
@@ -46,17 +46,16 @@ func FolderAlias(folder string) string {
 	return strings.Join(hashes, "/")
 }
 
-// ClaimOn returns a passport's claim on a folder.
+// ClaimOn returns a passport's claim on an upstream folder. Its State is empty if none is stored.
 func (t *Txn) ClaimOn(passport registry.ID, folder string) Claim {
 	c := Claim{Customer: PassportAlias(passport), Folder: FolderAlias(folder)}
 	t.Get(c.Key(), &c)
 	return c
 }
 
-// Key returns the key of the claim's row.
 func (c Claim) Key() string { return PrefixClaim + c.Customer + "/" + c.Folder }
 
-// PutClaim stores a claim.
+// PutClaim stores a claim, and keeps the index of reserved claims up to date.
 func (t *Txn) PutClaim(c Claim) {
 	t.Put(c.Key(), c)
 	if byFolder := PrefixReservedClaim + c.Folder + "//" + c.Customer; c.Reserved {
@@ -76,7 +75,7 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []Claim) {
 	return held
 }
 
-// ReservedClaimsIn returns the reserved claims on this folder, on its parents, and on folders inside it.
+// OverlappingReservedClaims returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
 func (t *Txn) ReservedClaimsIn(folder string) (all []Claim) {
 	alias := FolderAlias(folder)
 	prefixes := []string{alias + "/"}
@@ -92,7 +91,8 @@ func (t *Txn) ReservedClaimsIn(folder string) (all []Claim) {
 	return all
 }
 
-// RivalClaim returns a reserved claim that overlaps with a folder, other than this passport's claim on that very folder.
+// ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
+// folder.
 func (t *Txn) RivalClaim(passport registry.ID, folder string) (_ Claim, found bool) {
 	for _, c := range t.ReservedClaimsIn(folder) {
 		if c.Customer != PassportAlias(passport) || c.Folder != FolderAlias(folder) {

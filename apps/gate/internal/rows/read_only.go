@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// ReadOnly is gate.Config.ReadOnly.
+// ReadOnly is true if the gate rejects writes (gate.Config.ReadOnly).
 type ReadOnly bool
 
 // Check returns the error for a write if the gate is read-only, and nil otherwise.

@@ -2,30 +2,30 @@ package rows
 
 import "github.com/dcann/dcann/registry"
 
-// Remains says why the upstream may still have files in the folder of a deleted place. Its row outlasts the place's, so that an
-// erasure finds the folder, and so that no other passport gets it.
+// Leftovers records why the upstream may still hold files of a deleted folder. Its row outlives the Folder row, so that an
+// erasure can find the upstream folder, and so that the folder is not assigned to another passport.
 type Remains bool
 
-// The causes of remains.
+// The causes of leftovers.
 const (
-	LeftByMove     Remains = false // a move has deleted only the files that it has copied
-	FailedDeletion Remains = true  // the gate has deleted the folder, but cannot rely on the upstream
+	LeftByMove     Remains = false // a move deleted only the files that it had copied
+	FailedDeletion Remains = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
 )
 
 func remainsKey(alias, folder string) string { return PrefixRemains + alias + "/" + folder }
 
-// RemainsOf returns a passport's remains, with their folders as keys.
+// LeftoversOf returns a passport's Leftovers rows, keyed by upstream folder.
 func (t *Txn) RemainsOf(passport registry.ID) []KeyValue[Remains] {
 	return Scan[Remains](t, remainsKey(PassportAlias(passport), ""), "", NoLimit)
 }
 
-// PutRemains records that a folder may still have files of a passport.
+// PutLeftovers records that an upstream folder may still contain a passport's files.
 func (t *Txn) PutRemains(passport registry.ID, folder string, cause Remains) {
 	t.Put(remainsKey(PassportAlias(passport), folder), cause)
 	t.Put(PrefixReserved+folder, PassportAlias(passport))
 }
 
-// ForgetRemains undoes PutRemains.
+// DeleteLeftovers removes the rows that PutLeftovers wrote.
 func (t *Txn) ForgetRemains(passport registry.ID, folder string) {
 	alias := PassportAlias(passport)
 	t.Delete(remainsKey(alias, folder))
@@ -36,14 +36,15 @@ func (t *Txn) ForgetRemains(passport registry.ID, folder string) {
 	}
 }
 
-// IsLeftByMove reports whether a move has ended a place.
+// IsLeftByMove reports whether the folder has leftovers because its strand was moved to another vault.
 func (t *Txn) IsLeftByMove(p Place) bool {
 	var cause Remains
 	return t.Get(remainsKey(PassportAlias(p.Holder), t.Folder(p.Path)), &cause) && cause == LeftByMove
 }
 
-// RemainsIn returns the passport's alias and the folder of any remains that are in this folder, or that contain it. A
-// reservation counts only with its row under PrefixRemains, because a gate of 0.21.0 deletes only that row.
+// OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. It returns the passport's
+// alias and the folder of the first match. A PrefixReserved row is ignored without its PrefixLeftovers row, because a gate of
+// release 0.21.0 deletes only the latter.
 func (t *Txn) RemainsIn(folder string) (alias, found string) {
 	var candidates []string
 	for above := range PathsIn(folder + "/") {
@@ -61,7 +62,8 @@ func (t *Txn) RemainsIn(folder string) (alias, found string) {
 	return "", ""
 }
 
-// RemainsAsPlaces returns a passport's remains as places whose paths are their folders. It omits a folder that a place uses.
+// LeftoversAsFolders returns a Folder for each of a passport's Leftovers rows, with the upstream folder as its path. It omits
+// upstream folders that are in use again.
 func (t *Txn) RemainsAsPlaces(passport registry.ID) (all []Place) {
 	for _, e := range t.RemainsOf(passport) {
 		if !t.FolderInUse(e.Key) {

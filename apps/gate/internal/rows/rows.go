@@ -18,28 +18,29 @@ import (
 
 // This file is the schema of the gate's store: the keys, the types of the rows, and simple queries. Its terms:
 //
-// A place is the folder of one strand of a holder. To deposit a grant is to upload it to the gate. The trash keeps deleted
-// files and places until they are purged. Sweep is the periodic maintenance, and the scrub reads all files to find damage.
-// An upstream is an existing storage server that has the files instead of the gate's own blob store.
+// A folder holds the files of one strand of a holder; stored field names call it a place. To deposit a grant is to upload it to
+// the gate. The trash keeps deleted files and folders until they are purged. Sweep is the periodic maintenance, and the integrity
+// check reads all files to find damage. An upstream is an existing storage server that holds the files instead of the gate's own
+// blob store.
 //
-// The journal is a file outside the store that lists revocations and deletions. It is replayed after a restore or a
-// rollback, in which the store loses writes. A counter in each account orders the account's journal entries. The fields
-// named Act keep the counter of the last entry that has changed their row.
+// The revocation journal is a file outside the store that lists revocations and deletions. It is replayed after a restore or a
+// rollback, in which the store loses writes. A counter in each account orders the account's journal entries. The fields named Act
+// keep the counter of the last entry that has changed their row.
 //
-// Some row types have two methods for damaged data (checksum.go). FailClosed turns a damaged row into one that allows
-// nothing. validUnchecked says whether a row without a checksum, as earlier releases wrote it, can be trusted.
+// Some row types have two methods for damaged data (checksum.go). FailClosed turns a damaged row into one that allows nothing.
+// validUnchecked reports whether a row without a checksum, as earlier releases wrote it, can be trusted.
 
 // The format versions of the store and its backups.
 const (
-	FormatFirst = 1 // also of every journal. Format 2 adds grants with shapes, subscriptions, and PrefixFolder
+	FormatFirst = 1 // also the format of every journal. Format 2 adds grants with shapes, subscriptions, and mapped folders
 
 	FormatSecrets = 3 // all gates sign tokens with Gate.Tokens. A gate raises its store to this format when it starts
 	FormatNewest  = FormatSecrets
 )
 
-// The keys of all rows. A comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
-// field name, so renaming a field needs a new format. Times in values are Unix seconds, and in keys TimeKey. "name" is a
-// grant's name, and "path" a place's path.
+// The keys of all rows. Each comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
+// field name, so renaming a field needs a new format. Times are Unix seconds in values, and TimeKey strings in keys. "path" is a
+// folder's path.
 const (
 	KeyGate      = "!gate"      // Gate; sorts first
 	KeyConsents  = "!ok-losses" // gate.usedConsents
@@ -47,70 +48,70 @@ const (
 	KeyFilesAt   = "!files-at"  // gate.filesLocation
 	KeyIdentity  = "!identity"  // Identity
 	KeyLoss      = "!loss"      // the time of the last accepted loss of files
-	KeyMonth     = "!month"     // the last month for which the meter's pass ran
+	KeyMonth     = "!month"     // the last month for which the usage meter's pass ran
 	KeyOwners    = "!owners"    // rollback.ownersRow
-	KeyScrub     = "!scrub"     // Scrub
+	KeyScrub     = "!scrub"     // IntegrityCheck
 	KeyRollbacks = "!rollbacks" // rollback.History
-	KeyStopped   = "!stopped"   // map[id of a journal]rollback.cleanStop
+	KeyStopped   = "!stopped"   // map from journal ID to rollback.cleanStop
 
-	PrefixAccount        = "a/"  // + identifier: Account
-	prefixSubscriber     = "b/"  // + path + " " + name
-	PrefixChangeList     = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
+	PrefixAccount        = "a/"  // + passport or company ID: Account
+	prefixSubscriber     = "b/"  // + path + " " + grant ID: no value; indexes subscribed grants
+	PrefixChangeList     = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
 	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
-	PrefixUncounted      = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
+	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes to count once the grant is checked
 	PrefixFile           = "f/"  // + path + "/" + file name: File
-	PrefixGrant          = "g/"  // + name: Grant; + name + "/" + path: grant.Accesses
-	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the place's id
-	PrefixInvitation     = "i/"  // + hash of the code: when it expires, or a text if it has folders
-	PrefixGrantTexts     = "j/"  // + name: GrantTexts
+	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
+	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the folder's ID
+	PrefixInvitation     = "i/"  // + hash of the code: expiry time, or a string if the invitation has folders
+	PrefixGrantTexts     = "j/"  // + grant ID: GrantTexts
 	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
-	PrefixHolderGrant    = "l/"  // + passport + "/" + name
+	PrefixHolderGrant    = "l/"  // + passport + "/" + grant ID: indexes grants by holder
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
-	PrefixChangeCount    = "n/"  // + name: ChangeCount
-	PrefixOpenGrant      = "o/"  // + path + " " + name
-	PrefixPlace          = "p/"  // + path: Place
+	PrefixChangeCount    = "n/"  // + grant ID: ChangeCount
+	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes grants by folder
+	PrefixPlace          = "p/"  // + path: Folder
 	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthRow
-	PrefixReceipt        = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
-	PrefixDisclosure     = "s/"  // + path + " " + digest: its text
+	PrefixReceipt        = "r/"  // + passport or company ID + "/" + time: a receipt; + ID + "~": the newest time in that list
+	PrefixDisclosure     = "s/"  // + path + " " + digest: the encoded disclosure
 	PrefixTrash          = "t/"  // + passport + "/" + id: TrashItem
 	PrefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
-	PrefixHeartbeat      = "v/"  // + id of a journal: the time of its gate's last heartbeat
-	PrefixJournalOffset  = "w/"  // + id of a journal: the offset up to which the store has it; + id + "/" + slot: a stamp
+	PrefixHeartbeat      = "v/"  // + journal ID: the time of that gate's last heartbeat
+	PrefixJournalOffset  = "w/"  // + journal ID: the offset up to which the store has its entries; + ID + "/" + slot: a stamp
 	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Mark
-	PrefixStripped       = "y/"  // + name of an erased customer's grant: when retention next checks it
-	PrefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
-	PrefixUnaccepted     = "za/" // + passport + "/" + path: the place's strand must still be accepted again
+	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when retention next checks it
+	PrefixFolder         = "z/"  // + path: the upstream folder's name, if that name is not a valid path
+	PrefixUnaccepted     = "za/" // + passport + "/" + path: the folder's strand still needs a new acceptance
 	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: Claim
 	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: the Claim, while it is reserved
-	PrefixFolderPath     = "zf/" // + such a folder: the path
-	PrefixInvitationID   = "zi/" // + id of an invitation: the hash of its code; earlier releases store none
-	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
-	PrefixRemains        = "zl/" // + alias of a passport + "/" + a deleted place's folder that the upstream may still have: Remains
-	PrefixReserved       = "zm/" // + such a folder: the alias
+	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
+	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
+	PrefixReplayed       = "zj/" // + journal ID: journal.Position
+	PrefixRemains        = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: Leftovers
+	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
-	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
-	PrefixInvitedFolder  = "zt/" // + a folder at the upstream: the hash of the code of its last invitation
-	PrefixInvitedAccount = "zu/" // + alias of an account of a list: accounts.listedAccount
+	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the folder exists at the upstream
+	PrefixInvitedFolder  = "zt/" // + upstream folder: the code hash of the latest invitation for it
+	PrefixInvitedAccount = "zu/" // + alias of an account in an imported account list: accounts.listedAccount
 
-	PrefixErasedRows  = "ze/rows/"  // + time + random: an erase.Waiting, for the search of the store
-	PrefixErasedFiles = "ze/files/" // the same, for the search of the file storage
+	PrefixErasedRows  = "ze/rows/"  // + time + random: erase.Waiting, queued for a scan of the store
+	PrefixErasedFiles = "ze/files/" // + time + random: erase.Waiting, queued for a scan of the file storage
 )
 
-// Scrub is the position of the background scrub. All gates of the provider share it.
+// IntegrityCheck records the progress of the background integrity check. All the provider's gates share it.
 type Scrub struct {
 	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
-	Finished int64  // the end of the last pass
+	Finished int64  // when the last pass finished
 
-	// Of the current or last pass. Earlier releases store none of these.
+	// These fields describe the current or last pass. Earlier releases store none of them.
 	Began   int64
-	Size    Usage // of the vault when it began
-	Checked int64 // files
+	Size    Usage // the vault's size when the pass began
+	Checked int64 // number of files
 	Lease   Lease
 }
 
-// CheckFormat returns an error if the format version found is newer than this release reads.
+// CheckFormat returns an error if found, the format version of what, is newer than the newest that this release can read.
 func CheckFormat(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
@@ -119,21 +120,22 @@ func CheckFormat(what string, found, newest int) error {
 	return nil
 }
 
-// Account is what the gate stores about a passport or a grantee.
+// Account is what the gate stores about a passport or a company.
 type Account struct {
-	// The keys and the sequence number of the party's registry record, as any gate last verified it, and when that was.
+	// The keys and the sequence number in the party's registry record, as last verified by any gate. Proved is the Unix time of
+	// that proof.
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
-	Log    string `cbor:",omitempty"` // the origin of the log that proved it; earlier releases store neither this nor Mark
-	Mark   []byte `cbor:",omitempty"` // see parties/restore.go
+	Log    string `cbor:",omitempty"` // origin of the log that proved the record; earlier releases store neither this nor Mark
+	Mark   []byte `cbor:",omitempty"` // see lookups/restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
-	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last place
+	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last folder
 	Erasing           bool  `cbor:",omitempty"`
 	Live, Held        Usage // Held is Live plus the trash
-	Grants            int64 // live or paused
-	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the number of deposits on that day
+	Grants            int64 // number of live or paused grants
+	Day, Deposits     int64 // the day of the last grant upload, counted from 1970, and the number of uploads on that day
 
 	Counter  int64 `cbor:",omitempty"` // orders the account's journal entries and file versions
 	BlockAct int64 `cbor:",omitempty"` // the counter of the last block or unblock
@@ -152,11 +154,11 @@ func (a *Account) FailClosed() {
 	a.Mark = nil
 }
 
-// ErrBlocked is the answer when a blocked passport tries to add anything.
+// ErrBlocked is returned when a blocked passport tries to add anything.
 var ErrBlocked = grant.Errorf(vault.Blocked,
 	"the provider has blocked this passport: its holder can still read and delete their data, and revoke their grants")
 
-// Usage is an amount of what the quota limits.
+// Usage is an amount of storage, in the units that quotas limit: folders (Places), files and bytes.
 type Usage struct {
 	_                    struct{} `cbor:",toarray"`
 	Places, Files, Bytes int64
@@ -169,18 +171,18 @@ func (u *Usage) Add(sign int64, o Usage) {
 	u.Bytes += sign * o.Bytes
 }
 
-// Positive reports whether any of the amounts is above zero.
+// AnyPositive reports whether any of the amounts is above zero.
 func (u Usage) Positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
-// Place is the folder of one strand of a holder.
+// Folder is the row for the top-level folder that holds the files of one strand.
 type Place struct {
 	Holder   registry.ID
 	ID, Path string
 	Strands  []DisclosedStrand `cbor:",omitempty"` // oldest first
-	Usage    Usage             // the place itself and its files
+	Usage    Usage             // includes the folder itself and its files
 	Created  int64
-	Used     bool   `cbor:",omitempty"` // it has been put to use, so DropUnused must not remove it
-	Deleted  string `cbor:",omitempty"` // its id in the trash, if it is deleted
+	Used     bool   `cbor:",omitempty"` // the folder has been used, so JobDropUnused must not remove it
+	Deleted  string `cbor:",omitempty"` // ID of its TrashItem; empty unless it is deleted
 	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 
 	// The state of the strand's move from or to another vault, as in vault.Place.
@@ -188,16 +190,16 @@ type Place struct {
 	Arrived, Frozen bool       `cbor:",omitempty"`
 }
 
-// BelongsTo reports whether the place is this passport's, and is not deleted.
+// BelongsTo reports whether the folder belongs to this passport and is not deleted.
 func (p Place) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
-// Alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
-// same path has another alias.
+// Alias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
+// at the same path has a different alias.
 func (p Place) Alias() string {
 	return Alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
-// InRecord returns the place's disclosed strand that the record contains, or nil.
+// StrandInRecord returns the version of the folder's strand that the record lists, or nil.
 func (p *Place) InRecord(record *registry.Record) *DisclosedStrand {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
@@ -207,7 +209,7 @@ func (p *Place) InRecord(record *registry.Record) *DisclosedStrand {
 	return nil
 }
 
-// GrantStrands returns the disclosed strands, as grant.Check takes them.
+// GrantStrands returns the disclosed strands in the form that grant.Check expects.
 func (p *Place) GrantStrands() []grant.Strand {
 	all := make([]grant.Strand, len(p.Strands))
 	for i, s := range p.Strands {
@@ -216,14 +218,14 @@ func (p *Place) GrantStrands() []grant.Strand {
 	return all
 }
 
-// ErrNotYours is the answer for a place that is missing, deleted or somebody else's.
+// ErrNotYours is returned for a folder that is missing, deleted or owned by another passport.
 var ErrNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
-// DisclosedStrand is one version of a place's strand. The registry record may have only a strand's digest, so the holder
+// DisclosedStrand is one version of a folder's strand. The registry record may have only a strand's digest, so the holder
 // discloses the content to the gate.
 type DisclosedStrand struct {
 	grant.Strand
-	Missing int64 `cbor:",omitempty"` // since when the holder's record is known to lack this version
+	Missing int64 `cbor:",omitempty"` // Unix time since which the holder's record is known to lack this version
 }
 
 // File is one version of a file. Its content is in the blob store.
@@ -232,8 +234,8 @@ type File struct {
 	Size     int64
 	Type     string
 	Modified int64  // when it was stored; for conditional requests
-	Given    *int64 `cbor:",omitempty"` // the time that the holder gave it; for listings
-	SHA256   []byte `cbor:",omitempty"` // a file of an earlier release has none until the scrub has read it
+	Given    *int64 `cbor:",omitempty"` // modification time supplied by the holder; for listings
+	SHA256   []byte `cbor:",omitempty"` // missing for a file from an earlier release, until the integrity check has read it
 
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
@@ -241,19 +243,20 @@ type File struct {
 	Lost *LostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
-// LostCounters has the counters of the newest journal entries for versions of a file that the store has lost.
+// LostCounters holds the counters of the newest journal entries that deleted and undeleted file versions which the store has
+// lost.
 type LostCounters struct{ Delete, Undelete int64 }
 
-// FailClosed leaves a file that reads as damaged, with its content missing.
+// FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }
 
 // StoredCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
 func (f File) StoredCounter() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }
 
-// TrashItem is a deleted file or place that its holder can still undelete.
+// TrashItem is a deleted file or folder that its holder can still undelete.
 type TrashItem struct {
-	Place, Path, Name string // Name is empty for a place
+	Place, Path, Name string // Place is the folder's ID; Name is empty if the item is the folder itself
 	File              File
 	Time              int64
 	Instead           bool `cbor:",omitempty"` // a replay deleted it instead of a newer version that the store has lost
@@ -263,7 +266,7 @@ type TrashItem struct {
 type Grant struct {
 	Content  grant.Content
 	Deposit  grant.Deposit
-	Seq      uint64     // the number of the next receipt
+	Seq      uint64     // sequence number of the next receipt
 	Prev     grant.Name // the hash of the last receipt
 	Appended Usage
 	Restored int64 `cbor:",omitempty"` // the time of the last restore that its receipts have reported
@@ -307,7 +310,7 @@ func (Grant) validUnchecked(value []byte) bool {
 
 func (r *Grant) FailClosed() { *r = Grant{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
-// IsLive reports whether the grant counts against its holder's quota. A paused grant does.
+// IsLive reports whether the grant is active or paused. Such a grant counts against its holder's quota.
 func (r *Grant) IsLive() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
 
 // Ended reports whether the grant was revoked or replaced.
@@ -315,11 +318,11 @@ func (r *Grant) Ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
 
-// GrantTexts has the signed grant, its first receipt and its last one. They are a separate row, because data requests do not
-// need them.
+// GrantTexts holds the signed grant, its first receipt and its final receipt. They are in a separate row, because data requests
+// do not need them.
 type GrantTexts struct{ Grant, Granted, Ended string }
 
-// Identity is what the provider's record says about this gate.
+// Identity is the gate's issuer URL and signing key, as listed in the provider's registry record.
 type Identity struct {
 	Issuer, Base string // Base is the issuer's path
 	Key          jws.Multikey
@@ -349,19 +352,18 @@ func (t *Txn) Account(id registry.ID) (a Account) {
 	return a
 }
 
-// PutAccount stores a party's account.
 func (t *Txn) PutAccount(id registry.ID, a Account) { t.Put(PrefixAccount+string(id), a) }
 
-// HasPlaces reports whether the store has any place.
+// HasFolders reports whether the store contains any folder.
 func (t *Txn) HasPlaces() bool { return len(Scan[Raw](t, PrefixPlace, "", 1)) > 0 }
 
-// PlaceOf returns the place at a path, if it is this passport's and is not deleted.
+// FolderOf returns the folder at a path, if it belongs to this passport and is not deleted.
 func (t *Txn) PlaceOf(holder registry.ID, path string) (p Place, ok bool) {
 	ok = t.Get(PrefixPlace+path, &p) && p.BelongsTo(holder)
 	return p, ok
 }
 
-// PlacesOf returns all places of a passport, including deleted ones.
+// FoldersOf returns all folders of a passport, including deleted ones.
 func (t *Txn) PlacesOf(holder registry.ID) (all []Place) {
 	for _, e := range Scan[Raw](t, PrefixHolderPlace+string(holder)+"/", "", NoLimit) {
 		if p := (Place{}); t.Get(PrefixPlace+e.Key, &p) {
@@ -371,8 +373,8 @@ func (t *Txn) PlacesOf(holder registry.ID) (all []Place) {
 	return all
 }
 
-// AllPlaces merges the disclosed strands of all the holder's places into one place without a path. It is for checking a
-// grant that only shows links (attestations), and so names no place. Such a grant is valid while the holder's record has one
+// MergedFolder merges the disclosed strands of all the holder's folders into one Folder without a path. It is used to check a
+// grant that only shows links (attestations), and so names no folder. Such a grant is valid while the holder's record lists one
 // of these strands.
 func (t *Txn) AllPlaces(holder registry.ID) (all Place) {
 	for _, p := range t.PlacesOf(holder) {
@@ -383,7 +385,7 @@ func (t *Txn) AllPlaces(holder registry.ID) (all Place) {
 	return all
 }
 
-// AcceptedLoss returns the time of the last loss of files that was accepted at any gate on this store, or 0.
+// AcceptedLoss returns the Unix time of the last loss of files that an operator accepted at any gate on this store, or 0.
 func (t *Txn) AcceptedLoss() (until int64) {
 	t.Get(KeyLoss, &until)
 	return until

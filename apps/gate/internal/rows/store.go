@@ -22,8 +22,8 @@ type Store struct {
 	cache *rowCache
 
 	// After a commit, Update starts background work in these queues. Either may be nil.
-	CountQueue  *tasks.Queue // counts file changes for subscribed grants; keyed by a row's key under PrefixUncounted
-	NoticeQueue *tasks.Queue // tells companies that they have new receipts; keyed by company
+	CountQueue  *tasks.Queue // counts file changes for subscribed grants; a task's key is a row key under PrefixUncounted
+	NoticeQueue *tasks.Queue // notifies companies of new receipts; keyed by company
 }
 
 // NewStore returns a store with an empty cache, and without queues.
@@ -31,13 +31,13 @@ func NewStore(r storage.Rows) Store {
 	return Store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
 }
 
-// LogTo sets the log for damaged rows, for all copies of s. Call it before the store is used.
+// SetLogger sets the logger that reports damaged rows, for all copies of s. Call it before the store is used.
 func (s Store) LogTo(log *slog.Logger) { s.cache.log = log }
 
 // LogDamaged logs a row that the caller has found damaged.
 func (s Store) LogDamaged(key string, err error) { s.cache.logDamaged(key, err) }
 
-// Txn is one read-only view or one update. After a storage failure its methods do nothing, and the view or update returns that
+// Txn is a read-only or read-write transaction. After a storage failure its methods do nothing, and View or Update returns that
 // failure.
 type Txn struct {
 	storage.Txn
@@ -47,7 +47,7 @@ type Txn struct {
 	// grants.Receipts.add signs again if another receipt was added to the grant meanwhile.
 	Presigned *grant.Receipt
 
-	Actor    registry.ID   // the client that asked for the update, or empty; it is not notified of its own actions
+	Actor    registry.ID   // the client that requested the update, or empty; it is not notified of its own actions
 	toCount  []string      // keys for Store.CountQueue
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }
@@ -65,7 +65,7 @@ func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
 // InTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
 func InTx(tx storage.Tx, fn func(*Txn) error) error { return newTxn(tx, tx, nil).run(fn) }
 
-// Notify asks for a notice to a company after the commit.
+// Notify queues a notification to a company, which is sent after the commit.
 func (t *Txn) Notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
 
 // View runs fn in a read-only transaction.
@@ -73,7 +73,7 @@ func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
 	return s.Rows.View(ctx, func(r storage.Reader) error { return newTxn(r, nil, s.cache).run(fn) })
 }
 
-// Query is View for a function that only computes a value.
+// Query runs fn in a read-only transaction, and returns its result.
 func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ error) {
 	err := s.View(ctx, func(t *Txn) error {
 		result = fn(t)
@@ -82,7 +82,7 @@ func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ er
 	return result, err
 }
 
-// Page is Scan in a view of its own.
+// Page runs Scan in its own read-only transaction.
 func Page[V any](ctx context.Context, s Store, prefix, after string, n int) ([]KeyValue[V], error) {
 	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, n) })
 }
@@ -108,7 +108,7 @@ func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error
 	return nil
 }
 
-// Read reads one row.
+// Read decodes the row with this key into v, in its own transaction.
 func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error) {
 	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, v) })
 }
@@ -133,13 +133,13 @@ func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
 	return storage.Scan[V](&t.Txn, prefix, after, "", n)
 }
 
-// Raw is the type for a row that is not to be decoded.
+// Raw is a row's undecoded value.
 type Raw = cbor.RawMessage
 
 // PageSize is the number of rows that are read or changed at once.
 const PageSize = 1000
 
-// Each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view, so it may use the
+// Each calls fn for every row with the prefix, and stops at the first error. fn runs outside any transaction, so it may use the
 // store.
 func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {

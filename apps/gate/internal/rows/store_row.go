@@ -11,15 +11,15 @@ import (
 type Gate struct {
 	Format    int
 	Provider  registry.ID
-	Secret    []byte // random, from the first start. Below FormatSecrets, it was the HMAC key of tokens
+	Secret    []byte // random, set at the first start. Before FormatSecrets, it was the HMAC key for access tokens
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
-	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
-	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in rollback.Marker.LastWrite
+	Rehearsal bool   `cbor:",omitempty"` // the unfinished restore is a test restore, which never finishes
+	Migrated  int64  `cbor:",omitempty"` // set by a migration: time of the last write it copied, as in rollback.MarkerFile.LastWrite
 
 	ID     string         `cbor:",omitempty"` // the store's id, once an upgrade has changed Secret
-	Tokens []TokenSecret  `cbor:",omitempty"` // the newest, and the one before
-	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's stolen sign keys, as known before Tokens were made
+	Tokens []TokenSecret  `cbor:",omitempty"` // the current token secret and the previous one
+	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's signing keys that were reported stolen before Tokens was generated
 }
 
 // TokenSecret is an HMAC key of access tokens.
@@ -39,7 +39,8 @@ func (r Gate) StoreID() string {
 // Unused reports whether neither a gate nor a restore has written to the store.
 func (r Gate) Unused() bool { return r.Secret == nil && r.Restored == 0 }
 
-// Upgrade raises the row to FormatSecrets. It changes Secret, which was the permanent key of tokens, and keeps the store's id.
+// Upgrade raises the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key, and keeps the
+// store's ID.
 func (r *Gate) Upgrade() {
 	if r.Format >= FormatSecrets {
 		return

@@ -8,27 +8,28 @@ import (
 )
 
 // A company whose grant has the action subscribe is told how often the files under that grant have changed. A change may be
-// counted only while the grant is valid, and checking that may need a request to a registry, which is too slow for a
-// transaction. So counting has two steps.
+// counted only while the grant is valid, and checking that may need a request to a registry, which is too slow for a transaction.
+// So counting has two steps.
 //
-// This file is the first step: the transaction that changes a file marks each grant that covers the file, in a row under
-// PrefixUncounted. Afterwards news.Feed.count checks these grants in the background, and adds the marks to their counts.
+// This file is the first step: the transaction that changes a file records a pending change for each grant that covers the file,
+// in a row under PrefixUncounted. Afterwards package grantfeed checks these grants in the background, and adds the pending
+// changes to their counts.
 
 // ChangeCount is the number of file changes under a grant.
 type ChangeCount struct {
 	Count  int64
-	Cursor string // the key of its row in the grantee's list of changes
+	Cursor string // key of the grant's entry in the company's grant feed
 }
 
-// Subscribe adds a grant with the action subscribe to the subscribers of each strand's folder that it covers.
+// Subscribe registers a grant with the action subscribe as a subscriber of each folder that it covers.
 func (t *Txn) Subscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Put(prefixSubscriber+path+" "+string(name), true)
 	}
 }
 
-// Unsubscribe undoes Subscribe. Changes that were counted stay listed, because a company that polls late must still learn of
-// a change that came before the grant was replaced.
+// Unsubscribe undoes Subscribe. Changes that were already counted stay in the grant feed, because a company that polls late must
+// still learn of a change made before the grant was replaced.
 func (t *Txn) Unsubscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Delete(prefixSubscriber + path + " " + string(name))
@@ -47,7 +48,8 @@ func (t *Txn) subscribersOf(at Target) (keys []string) {
 	return keys
 }
 
-// MarkChange marks a file's write or deletion for each subscribed grant. The caller holds the holder's lock.
+// RecordChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
+// lock.
 func (t *Txn) MarkChange(at Target) {
 	for _, key := range t.subscribersOf(at) {
 		var n int64
@@ -57,8 +59,8 @@ func (t *Txn) MarkChange(at Target) {
 	}
 }
 
-// MarkChange calls Txn.MarkChange in its own transaction. It is for files at an upstream, a storage server behind the gate.
-// The file has already changed there, so the mark must be written even if ctx is cancelled.
+// RecordChange calls Txn.RecordChange in its own transaction. It is used for files at an upstream. The file has already changed
+// there, so the change must be recorded even if ctx is cancelled.
 func (s Store) MarkChange(ctx context.Context, at Target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()

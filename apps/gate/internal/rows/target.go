@@ -9,21 +9,21 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Target identifies a file or a folder in a place. A place is the top folder of one strand of a holder. For example, the
-// route "s/k3v/2026/a.json" has the place's path "s/k3v", and the name "2026/a.json".
+// Target identifies a strand's folder, or a file or subfolder in it. For example, the route "s/k3v/2026/a.json" has the folder
+// path "s/k3v", and the name "2026/a.json".
 type Target struct {
 	Holder registry.ID
-	Path   string // of the place
-	Name   string // relative to the place; empty for the place itself; a folder's name ends in "/"
+	Path   string // path of the strand's folder
+	Name   string // relative to Path; empty for the strand's folder itself; a subfolder's name ends in "/"
 }
 
-// Folder reports whether the target is a folder, or the place itself.
+// IsFolder reports whether the target is the strand's folder or a subfolder, as opposed to a file.
 func (t Target) Folder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
 // Route returns the target's URL path, relative to the gate's issuer URL.
 func (t Target) Route() string { return t.Path + "/" + t.Name }
 
-// TargetOf returns the file or folder that a route names in the place at path.
+// TargetOf returns the file or subfolder that a route names in the strand's folder at path.
 func TargetOf(holder registry.ID, path, route string) (Target, error) {
 	name := route[len(path)+1:]
 	t := Target{holder, path, vault.StoredName(name)}
@@ -33,8 +33,8 @@ func TargetOf(holder registry.ID, path, route string) (Target, error) {
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// PathsIn returns the prefixes of a route that could be the path of a place, which has at most four segments. Places are
-// never nested, so at most one of the prefixes is a place.
+// PathPrefixes returns the prefixes of a route that could be the path of a strand's folder, which has at most four segments.
+// These folders are never nested, so at most one of the prefixes matches a folder.
 func PathsIn(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
@@ -49,15 +49,15 @@ func PathsIn(route string) iter.Seq[string] {
 	}
 }
 
-// PlacePrefix is the first segment of each path that the gate chooses.
+// GeneratedPathPrefix is the first segment of each folder path that the gate chooses.
 const PlacePrefix = "s"
 
-// MappedPrefix begins the path of a mapped place. A provider can map a place to an existing folder on its upstream, the
-// storage server behind the gate. If that folder's name is not a valid path, such as anna@example.org, the place gets a path
-// with this prefix, and a row under PrefixFolder has the real name.
+// MappedPathPrefix begins the path of a mapped folder. A provider can map a strand's folder to an existing folder on its
+// upstream. If the upstream folder's name is not a valid path, such as anna@example.org, the strand's folder gets a path with
+// this prefix, and a row under PrefixUpstreamFolder holds the real name.
 const MappedPrefix = "s/~"
 
-// Folder returns the upstream folder of the place at a path. It is the path itself, unless the place is mapped.
+// UpstreamFolder returns the upstream's name for the folder at path. It is the path itself, unless the folder is mapped.
 func (t *Txn) Folder(path string) string {
 	if strings.HasPrefix(path, MappedPrefix) {
 		GetCached(t, PrefixFolder+path, &path) // replaces path if the row exists
@@ -65,7 +65,7 @@ func (t *Txn) Folder(path string) string {
 	return path
 }
 
-// FolderInUse reports whether a place has this folder, one of its parents, or a folder inside it.
+// UpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
 func (t *Txn) FolderInUse(folder string) bool {
 	for _, prefix := range []string{PrefixPlace, PrefixFolderPath} {
 		for above := range PathsIn(folder + "/") {
@@ -80,7 +80,7 @@ func (t *Txn) FolderInUse(folder string) bool {
 	return false
 }
 
-// ErrNoFile is the answer for a file that is missing, or that a grant does not cover.
+// ErrNoFile is returned for a file that is missing, or that a grant does not cover.
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // File returns the live file at a target, or nil.
@@ -91,13 +91,13 @@ func (t *Txn) File(at Target) *File {
 	return nil
 }
 
-// ErrMoving is the answer to a write into a frozen place.
+// ErrMoving is returned for a write into a frozen folder.
 var ErrMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
 	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")
 
-// Writable checks that the place of a target exists, and is not frozen. A place is frozen while its files move to another
-// vault, or while its passport is being closed.
+// CheckWritable returns an error unless the target's strand folder exists and is not frozen. A folder is frozen while its files
+// move to another vault, or while its passport is being closed.
 func (t *Txn) Writable(at Target) error {
 	switch p, ok := t.PlaceOf(at.Holder, at.Path); {
 	case !ok:
@@ -108,7 +108,7 @@ func (t *Txn) Writable(at Target) error {
 	return nil
 }
 
-// CheckFolders rejects a name that would be both a file and a folder. Such a place could not be copied to a disk.
+// CheckNameConflict rejects a name that would be both a file and a folder. Such a tree could not be copied to a file system.
 func (t *Txn) CheckFolders(at Target) error {
 	if len(Scan[Raw](t, PrefixFile+at.Route()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")

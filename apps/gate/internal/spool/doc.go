@@ -1,2 +1,3 @@
-// Package spool collects more lines of text than fit into memory, for a replay or a restore. Start reading at Spool.
+// Package spool buffers lines of text, and spills them to a temporary file when they do not fit into memory. Journal replays and
+// restores use it. Start reading at Spool.
 package spool

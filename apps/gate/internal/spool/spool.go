@@ -11,10 +11,10 @@ const (
 	spoolMemory = 8 << 20 // bytes
 )
 
-// Spool collects lines of text in numbered parts, to be read back one part at a time. What exceeds spoolMemory goes to a
+// Spool collects lines of text in numbered partitions, to be read back one partition at a time. Data beyond spoolMemory goes to a
 // temporary file.
 type Spool struct {
-	Dir string // for the file; empty for the system's default
+	Dir string // directory for the temporary file; empty for the system's default
 
 	buffers  [Parts][]byte
 	buffered int

@@ -1,3 +1,4 @@
-// Package storewalk runs routine work that walks a whole store. A pass is paced, keeps its position across a restart, and runs
-// at one gate of a store at a time. Other packages supply the work. Start reading at Pass.
+// Package storewalk runs background tasks, called passes, that scan a whole store. A pass is rate-limited, resumes from its saved
+// position after a restart, and runs on only one of a store's gates at a time. Other packages supply the work. Start reading at
+// Pass.
 package storewalk

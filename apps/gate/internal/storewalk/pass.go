@@ -11,29 +11,33 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Pass is routine work that walks a whole store (DESIGN.md, "Routine work"). In the background it is paced, keeps its
-// position across a restart, and runs at one gate of a store at a time. Every part of it must be idempotent.
+// Pass is a maintenance task that scans a whole store (DESIGN.md, "Routine work"). When a Runner runs it, it is rate-limited,
+// resumes after a restart, and runs on only one of the store's gates at a time. Every part of it must be idempotent.
 type Pass struct {
 	Name string
-	Poll time.Duration // how often the gate asks whether the pass is due
+	Poll time.Duration // how often the gate checks whether the pass is due
 
-	// Due returns what the next run is for, such as a month, or "" if none is needed. last describes the last run.
+	// Due returns the goal of the next run, such as the month to process, or "" if no run is needed. last describes the previous
+	// run.
 	Due    func(ctx context.Context, last Row) (goal string, _ error)
 	Stages func(goal string) []Stage
-	Hold   func(context.Context) error // the pass waits while this fails; may be nil
+	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
 
-// Stage is one walk of a pass. It begins after a position, which is empty or a prefix of one that it has given to step.
+// Stage is one scan within a pass. It resumes after the position after, which is empty or a prefix of a position that the stage
+// has reported to step.
 type Stage func(ctx context.Context, after string, step StepFunc) error
 
-// StepFunc reports that a stage has visited more items, and has finished all work up to a position.
+// StepFunc is a stage's progress callback: the stage has visited items more items, and finished all work up to the position
+// after.
 type StepFunc func(after string, items int) error
 
 const (
-	passPause = 100 * time.Millisecond // for each rows.PageSize items
+	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
 	passSave  = 10 * time.Second       // between two saves of the position
 
-	// positionChars is how much of a position is stored. It is too little to identify a passport, which may get erased.
+	// positionChars is how many characters of a position are stored. They are too few to identify a passport, which may be erased
+	// later.
 	positionChars = 21
 )
 
@@ -63,7 +67,8 @@ func RunStages(ctx context.Context, stages []Stage) error {
 	return nil
 }
 
-// Pause waits after a page of rows. It is for a walk that no Runner paces, because a client waits for its result.
+// Pause sleeps between two pages of rows. It throttles a scan that runs without a Runner because a client is waiting for its
+// result.
 func Pause(ctx context.Context) error {
 	timeutil.Sleep(ctx, passPause)
 	return ctx.Err()
@@ -99,8 +104,8 @@ type Runner struct {
 	// Polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
 	Polling chan struct{}
 
-	row, stored Row       // as it is, and as this gate last saw it in the store
-	retryAt     time.Time // after a failed run
+	row, stored Row       // the current state, and the state that this gate last saw in the store
+	retryAt     time.Time // no new attempt before this time, after a failed run
 }
 
 var errPassYields = errors.New("the pass is on hold, or another gate has taken it over")
@@ -122,9 +127,9 @@ func (r *Runner) Resume(ctx context.Context) error {
 		return nil
 	}
 
-	if claimed { // let a gate that does not have this fault take over
+	if claimed { // release the lease, so that a healthy gate can take over
 		r.row.Lease = rows.Lease{}
-		_ = r.write(ctx) // otherwise the lease expires
+		_ = r.write(ctx) // if this fails, the lease still expires
 		r.retryAt = time.Now().Add(2 * r.Poll)
 	}
 	return fmt.Errorf("the pass %s: %w", r.Name, err)

@@ -50,7 +50,7 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 			journal     string        // identifies the gate
 			pause       time.Duration // before the run
 			life        time.Duration // until the run is cancelled
-			least, most int           // wanted visits
+			least, most int           // expected range of visits
 		}{
 			// 35 seconds at ten pages a second are 350 visits.
 			{name: "the first run", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// maxTasks limits the memory of a Queue. Further keys are dropped.
+// maxTasks limits the number of keys in a Queue, to bound its memory. Further keys are dropped.
 const maxTasks = 10_000
 
 // Queue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
@@ -22,7 +22,7 @@ func NewQueue() *Queue {
 	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
 
-// Trigger asks for a run that begins after this call. It never blocks. It does nothing if the queue is nil.
+// Trigger requests a run for key that begins after this call. It never blocks. It does nothing if the queue is nil.
 func (q *Queue) Trigger(key string) {
 	if q == nil {
 		return
@@ -41,8 +41,8 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// Serve calls run for the triggered keys until ctx is cancelled. run may receive from again to handle a pending trigger
-// itself, which saves the further run.
+// Serve calls run for the triggered keys until ctx is cancelled. run may receive from the channel again to consume a pending
+// trigger itself, which avoids another call.
 func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

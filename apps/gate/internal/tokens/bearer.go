@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Life is how long a token is valid.
+// Lifetime is how long an access token is valid.
 const Life = 5 * time.Minute
 
-// WhatANameIs ends each refusal that a client may get for another idea of a grant's name.
+// GrantIDHint is appended to the errors that a client may get when it uses the wrong value as a grant ID.
 const WhatANameIs = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
 	"It is not the grant's text, its jti, or a hash of its whole text"
 
@@ -29,8 +29,8 @@ type Bearer struct {
 	Expires int64 // Unix time
 }
 
-// Grant returns the name of the grant that the token is for. It reports false for a token that is not for one grant, such as
-// a holder's token for their own data.
+// Grant returns the grant ID in the token's scope. It returns false if the token is not scoped to a single grant, such as a
+// holder's token for their own data.
 func (b Bearer) Grant() (grant.Name, bool) {
 	text, ok := strings.CutPrefix(string(b.Scope), vault.ScopePrefix)
 	if !ok {
@@ -40,7 +40,7 @@ func (b Bearer) Grant() (grant.Name, bool) {
 	return name, err == nil
 }
 
-// Seal returns the token: the base64 of an HMAC and of the text that it authenticates. Service.Open verifies it.
+// Sign returns the access token: an HMAC followed by the text that it authenticates, in base64. Service.ParseToken verifies it.
 func (b Bearer) Seal(secret []byte) string {
 	text := fmt.Appendf(nil, "%s %s %s %d", b.Scope, b.client, b.Key, b.Expires)
 	return jws.EncodeBase64(append(mac(secret, text), text...))

@@ -20,11 +20,12 @@ import (
 
 // This file authenticates the requests that carry an access token. tokens.go issues the tokens.
 //
-// A client gets a token by signing with a key from its registry record. Each request checks that the record still lists that
-// key, using a proof from the registry. The client's account, its row in the store that all gates of the provider share, has
-// the newest keys that any of these gates has seen proved, and the record's version (Seq).
+// A client gets a token by signing with a key from its registry record. Each request checks that the record still lists that key,
+// using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
+// any of these gates has verified, and the record's version (Seq).
 
-// KeepKeys is how long the last proof of a client's keys lets it revoke and list, while its registry is unreachable.
+// MaxStaleKeyAge is how long after the last proof of its keys a client may still revoke and list while its registry is
+// unreachable.
 const KeepKeys = 24 * time.Hour
 
 // Caller is the sender of a request, before authentication.
@@ -33,21 +34,21 @@ type Caller struct {
 	From          limit.Source
 }
 
-// Client is a holder or a grantee with a valid token.
+// Client is a holder or a company with a valid token.
 type Client struct {
 	*lookups.Resolved // its registry record
 	Token             Bearer
 	Account           rows.Account
-	Holder            bool // false for a grantee
+	Holder            bool // false for a company
 }
 
-// Freshness says how recent the registry's proof of a client's keys must be (apps/DESIGN.md, section 7).
+// Freshness specifies how recent the registry's proof of a client's keys must be (apps/DESIGN.md, section 7).
 type Freshness int
 
 const (
-	LastProof   Freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys (a day) old
-	RecentProof                  // for a holder's own data: a proof of at most lookups.MaxProofAge
-	NewProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
+	LastProof   Freshness = iota // for revoking and listing: the last proved keys, up to MaxStaleKeyAge old
+	RecentProof                  // for a holder's own data: a proof no older than lookups.MaxProofAge
+	NewProof                     // for storing a strand's description or a grant: query the registry now, if the rate limit allows
 )
 
 var errUnknownToken = grant.Errorf(vault.Unauthorised,
@@ -56,7 +57,8 @@ var errUnknownToken = grant.Errorf(vault.Unauthorised,
 var errJWTAsToken = grant.Errorf(vault.Unauthorised,
 	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, WhatANameIs)
 
-// Open verifies the token in an Authorization header. The error is grants.ErrNoToken if the header has none.
+// ParseToken verifies the token in an Authorization header, and returns its content. The error is grants.ErrNoToken if the header
+// has no bearer token.
 func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, error) {
 	scheme, token, _ := strings.Cut(authorization, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -93,7 +95,7 @@ func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, erro
 	return b, nil
 }
 
-// Client authenticates a request whose token has one of the scopes.
+// Authenticate verifies a request's token, which must have one of the scopes, and returns the client.
 func (tk *Service) Client(ctx context.Context, c Caller, need Freshness, scopes ...vault.Scope) (*Client, error) {
 	b, err := tk.Open(ctx, c.Authorization)
 	if err != nil {
@@ -144,8 +146,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
-// the account if this gate's own record is unproved or older.
+// lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It falls back to the keys
+// in the account if this gate's own copy of the record is unproved or older.
 func lastKeys(p *lookups.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.WithMaxAge(KeepKeys, now)
 	err := lookups.RequireProved(keys)

@@ -47,12 +47,12 @@ func FuzzBearer(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	// The token expires at second 2, and the clock stands at second 1.
-	sealed := Bearer{vault.ScopeHolder, "did", "key", 2}
-	f.Add("bearer  " + sealed.Seal(secret))
+	// The token expires at Unix time 2, and the clock is fixed at 1.
+	issued := Bearer{vault.ScopeHolder, "did", "key", 2}
+	f.Add("bearer  " + issued.Seal(secret))
 	f.Fuzz(func(t *testing.T, header string) {
-		if got, err := tk.Open(t.Context(), header); err == nil && got != sealed {
-			t.Errorf("header %q: got the token %+v, want %+v or an error", header, got, sealed)
+		if got, err := tk.Open(t.Context(), header); err == nil && got != issued {
+			t.Errorf("header %q: got the token %+v, want %+v or an error", header, got, issued)
 		}
 	})
 }

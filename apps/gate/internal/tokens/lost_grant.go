@@ -6,15 +6,16 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file reports the end of a grant that the store has lost, as after a restore from an older backup. The journal has
-// only the name of such a grant, so the row that its replay leaves has no grantee. The client supplies the grant's text
-// instead. A name is the hash of that text, so the text cannot name a false grantee.
+// This file reports that a grant has ended even if the store has lost the grant, as after a restore from an older backup. The
+// revocation journal holds only the grant ID, so the row that a replay creates does not name the company. The client supplies the
+// signed grant instead. The ID is a hash of the grant, so the client cannot substitute a different company.
 
-// maxSuccessors limits the rows that one unauthenticated request reads. Clients follow no longer chain.
+// maxSuccessors limits the rows that one unauthenticated request reads. Clients do not follow a longer chain of replacement
+// grants.
 const maxSuccessors = 32
 
-// lostEnding returns how a lost grant has ended, if text shows that the client is its grantee. The caller must
-// still authenticate the client.
+// lostEnding returns how a lost grant has ended, provided that the signed grant in text shows that it was issued to client. The
+// caller must still authenticate the client.
 func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (grant.Deposit, bool) {
 	stored, err := grant.Parse(text)
 	if err != nil || stored.Grantee.ID != client || !leadsTo(t, stored, name) {
@@ -31,8 +32,8 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	return row.Deposit, row.Ended() && row.Content.Grantee.ID == ""
 }
 
-// leadsTo reports whether name is that of g, or of one of its successors at the same provider. The gate has accepted such a
-// successor only with the same grantee. It has not checked a successor at another provider.
+// leadsTo reports whether name identifies g or one of its successors at the same provider. The gate accepts such a successor only
+// if it is for the same company. Successors at other providers do not qualify, because the gate has not checked them.
 func leadsTo(t *rows.Txn, g *grant.Grant, name grant.Name) bool {
 	current := g.Name
 	for range maxSuccessors {

@@ -17,16 +17,16 @@ import (
 const (
 	// secretSigns is how long one secret signs new tokens.
 	secretSigns = time.Hour
-	// secretVerifies is how long a secret is accepted: until the last token that it has signed expires.
+	// secretVerifies is how long a secret is accepted: until the last token signed with it expires.
 	secretVerifies = secretSigns + Life
 	// secretsCached is how long a gate accepts a secret without reading the store again.
 	secretsCached = time.Second
 )
 
-// Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the rows.Gate, which all
-// gates of a store share, and which no release puts into a backup.
+// Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are stored in the rows.Gate row, which all
+// gates on a store share. No release includes that row in a backup.
 //
-// A secret expires by its age, and the next request for a token makes a new one. To end a secret early, remove it from the row.
+// A secret expires with age, and the next token request generates a new one. To revoke a secret early, remove it from the row.
 type Secrets struct {
 	Store    rows.Store
 	Guard    *rollback.Guard
@@ -39,10 +39,10 @@ type Secrets struct {
 type cachedSecrets struct {
 	row   rows.Gate
 	read  time.Time              // when the read began
-	state *rollback.RestoreState // the guard's at that time
+	state *rollback.RestoreState // the guard's state at that time
 }
 
-// load reads the row from a store that is checked for a rollback, and caches it.
+// load reads the rows.Gate row, makes sure that the store was not rolled back, and caches the row.
 func (ts *Secrets) load(ctx context.Context) (rows.Gate, error) {
 	var fresh cachedSecrets
 	err := ts.Guard.ReadVerified(ctx, func() error {
@@ -61,7 +61,8 @@ func (ts *Secrets) load(ctx context.Context) (rows.Gate, error) {
 	return fresh.row, nil
 }
 
-// change edits the stored row. It first applies what this gate knows and the row lacks: thefts, and the newest format.
+// change edits the stored rows.Gate row. It first records newly reported key thefts, which revokes all secrets, and upgrades the
+// row's format.
 func (ts *Secrets) change(ctx context.Context, edit func(*rows.Gate)) error {
 	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.Gate
@@ -81,7 +82,7 @@ func (ts *Secrets) change(ctx context.Context, edit func(*rows.Gate)) error {
 	})
 }
 
-// newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
+// newThefts returns the provider's signing keys that were reported as stolen after the row's secrets were generated.
 func (ts *Secrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
 	own := ts.Provider.LastRecord()
 	if own == nil {
@@ -105,14 +106,14 @@ func (ts *Secrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.T
 	now := ts.Now()
 	for _, secret := range row.Tokens {
 		age := now.Sub(time.Unix(secret.Made, 0))
-		if age.Abs() < maxAge { // a clock that was far ahead must not leave a secret that lasts for years
+		if age.Abs() < maxAge { // Abs, so that a secret created under a fast clock does not last for years
 			secrets = append(secrets, secret)
 		}
 	}
 	return secrets
 }
 
-// Signing returns the key for a new token, and makes one if it is due.
+// SigningKey returns the HMAC key for a new token. It generates a new key if the current one is too old.
 func (ts *Secrets) Signing(ctx context.Context) (key []byte, _ error) {
 	row, err := ts.load(ctx)
 	if err != nil {
@@ -123,12 +124,12 @@ func (ts *Secrets) Signing(ctx context.Context) (key []byte, _ error) {
 	}
 
 	err = ts.change(ctx, func(row *rows.Gate) {
-		if current := ts.usable(*row, secretSigns); len(current) > 0 { // another request was quicker
+		if current := ts.usable(*row, secretSigns); len(current) > 0 { // a concurrent request has already generated one
 			key = current[0].Key
 			return
 		}
 
-		// The last secret stays even if it has expired here, because the clock of another gate may lag.
+		// Keep the previous secret even if it has expired here, because another gate's clock may lag.
 		key = rows.NewSecret()
 		last := row.Tokens[:min(1, len(row.Tokens))]
 		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.Now().Unix()}}, last...)
@@ -150,7 +151,7 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 		return true, nil
 	}
 
-	// Another gate may just have made the secret, so only the store can refuse a token.
+	// Another gate may have just generated the secret, so read the store before rejecting the token.
 	row, err := ts.load(ctx)
 	if err != nil {
 		return false, err
@@ -158,8 +159,9 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// Share stores a theft that this gate knows of, so that it holds at other gates and after a restart. It also raises the format
-// of a store that still has a permanent secret, or has it again after a database failover.
+// SyncToStore records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
+// gates and after a restart. It also upgrades the format of a store that still has a permanent secret, or has it again after a
+// database failover.
 func (ts *Secrets) Share(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {
@@ -172,7 +174,7 @@ func (ts *Secrets) Share(ctx context.Context) error {
 	return ts.change(ctx, func(*rows.Gate) {})
 }
 
-// Rotate ends all secrets. When it returns, no gate of the store accepts them.
+// Rotate revokes all secrets. When it returns, no gate on the store accepts them.
 func (ts *Secrets) Rotate(ctx context.Context) error {
 	if _, err := ts.load(ctx); err != nil {
 		return err

@@ -21,8 +21,8 @@ import (
 
 // Service issues the gate's OAuth access tokens, and authenticates the requests that carry them.
 //
-// A client asks for a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry
-// record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
+// A client requests a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry record.
+// The token's scope specifies the client's role: it acts as a holder, as a company, or under one grant.
 type Service struct {
 	Store   rows.Store
 	Parties *lookups.Resolver
@@ -32,8 +32,8 @@ type Service struct {
 	Guard   *rollback.Guard
 }
 
-// errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
-// the grant exists.
+// errNotGrantedCompany is the only error for a client that fails to prove that a grant was issued to it. It does not reveal
+// whether the grant exists.
 var errNotGrantee = grant.Errorf(vault.Unauthorised,
 	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", WhatANameIs)
 
@@ -43,7 +43,7 @@ type Request struct {
 	Assertion *grant.Assertion
 	Issuer    string
 	From      limit.Source
-	GrantText string // optional and unchecked: the grant that the client has stored, for lostEnding
+	GrantText string // optional and unverified: the client's copy of the signed grant, for lostEnding
 }
 
 // Issue authenticates the client, and returns its token.
@@ -64,20 +64,20 @@ func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, 
 	if err != nil {
 		return vault.Token{}, err
 	}
-	answer.AccessToken = b.Seal(secret) // encodes b, and adds an HMAC
+	answer.AccessToken = b.Seal(secret)
 	return answer, nil
 }
 
 const noAction = "" // makes Authorize check only that the grant is valid
 
-// forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
+// forGrant authenticates the company to which a grant was issued, and adds the grant's current access details to the response.
 func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
 	var isLost bool
 	err := tk.Store.View(ctx, func(t *rows.Txn) error {
-		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
-		if isGrantee && t.Get(rows.PrefixGrantTexts+string(name), &signed) {
+		issuedToClient := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
+		if issuedToClient && t.Get(rows.PrefixGrantTexts+string(name), &signed) {
 			return nil
 		}
 
@@ -100,8 +100,8 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 		return "", grant.CheckScope(&row.Content, &grant.Facts{Deposit: row.Deposit})
 	}
 
-	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
-	// The row of an erased holder's grant has no paths either, and Authorize reports how it has ended.
+	// A grant may cover no strand, and only show links (attestations about the holder). It then has no locations to list. The row
+	// of an erased holder's grant has no paths either, and Authorize reports how that grant has ended.
 	if len(row.Content.Paths) == 0 {
 		noPath := func([]string) string { return "" }
 		if _, err := tk.Access.Authorize(ctx, name, key, noAction, noPath); err != nil {
@@ -165,9 +165,10 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		use = registry.UseAuth
 	}
 
-	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
-	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
-	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
+	// verify checks the assertion against the newest known keys: either from the registry record p, or saved in the client's
+	// account. If the check fails and p has no recent proof, verify returns the missing-proof error instead, so that the response
+	// does not reveal whether the client has an account. The exception is p.Missing, which occurs only for clients with an
+	// account.
 	verify := func(p *lookups.Resolved) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
@@ -189,7 +190,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		}
 	}
 
-	// Ask the registry, if the client's network address has not exceeded its rate limit for such lookups.
+	// Query the registry, unless the client's network address has exceeded its rate limit for such lookups.
 	wait := tk.Parties.TakeLookup(from)
 	if wait == 0 {
 		key, err := verify(tk.Parties.GetFresh(ctx, a.Client))
@@ -199,7 +200,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		return key, tk.spend(ctx, a)
 	}
 
-	// The address has used up its lookups, so only the cached record of a client with an account can help.
+	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
 		key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known))

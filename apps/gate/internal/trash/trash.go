@@ -17,24 +17,24 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Bin keeps deleted places (the strands' folders), and deleted or overwritten files, for accounts.KeepDeleted. The holder can
-// undelete them in that time. Then a scheduled job purges them.
+// Bin keeps deleted folders, and deleted or overwritten files, for accounts.KeepDeleted. The holder can undelete them in that
+// time. Then a scheduled job purges them.
 //
 // An account has two totals for its quota: Live without the trash, and Held with it.
 //
-// Deletes and undeletes also go into the journal, a file outside the store that is replayed if the store loses writes. Each
-// journal entry gets the next value of a counter in the holder's account, about the time in microseconds. The place or file
-// keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
+// Deletes and undeletes also go into the revocation journal, which is replayed if the store loses writes. Each journal entry gets
+// the next value of a counter in the holder's account, which is approximately the time in microseconds. The folder or file keeps
+// that value in its field Act, so that a replay can tell whether an entry is newer than the row.
 type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
 
-	Provider *lookups.Provider // has the registry's time; nil in a replay, which calls no Purge
+	Provider *lookups.Provider // supplies the registry's time; nil in a replay, which never calls Purge
 
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for Undelete.
+// keep moves a file of folder p into the trash, or the folder itself if name is empty. It returns the ID to pass to Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -47,9 +47,9 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id str
 	return id
 }
 
-// Replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
-// deletion into the journal. heldChange is added to the account's Held total: a new upload adds to it, while a move to or
-// from the trash does not.
+// Replace makes f the file at a target, or deletes that file if f is nil. The old version is moved to the trash, and a deletion
+// is recorded in the revocation journal. heldChange is added to the account's Held total: a new upload adds to it, while a move
+// to or from the trash does not.
 func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
 	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
@@ -91,7 +91,8 @@ func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.U
 	return key
 }
 
-// DeletePlace moves a place into the trash, and stores its row. by is the Version of the deletion's journal entry.
+// DeleteFolder moves a folder into the trash, and stores its row. by is the cause of the deletion, such as journal.ByMove, as
+// recorded in the Version field of its journal entry.
 func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place, by string) {
 	if by == journal.ByMove {
 		t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
@@ -103,10 +104,10 @@ func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place, by string) {
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixPlace+p.Path, p)
-	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
+	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
 }
 
-// MarkRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
+// MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
 func MarkRemoved(t *rows.Txn, holder registry.ID) {
 	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
@@ -114,7 +115,7 @@ func MarkRemoved(t *rows.Txn, holder registry.ID) {
 	}
 }
 
-// UndeletePlace takes a place out of the trash, and stores its row.
+// UndeleteFolder takes a folder out of the trash, and stores its row.
 func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
 	t.ForgetRemains(p.Holder, t.Folder(p.Path))
@@ -125,7 +126,7 @@ func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixPlace+p.Path, p)
 
-	const away = false // with a place, the holder is a customer again
+	const away = false // with a folder, the holder is a customer again
 	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
@@ -133,7 +134,7 @@ func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
 func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.Store.View(ctx, func(t *rows.Txn) error {
-		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after lost writes, each item's time in the trash starts anew
+		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after a loss of writes, each item's retention period restarts
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
@@ -153,7 +154,8 @@ func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vaul
 	return l, err
 }
 
-// Undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
+// Undelete restores a file or a folder from the trash. It ignores the quota, because a key thief could have filled the quota to
+// prevent the restore.
 func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
 	if a.Blocked {
 		return rows.ErrBlocked
@@ -199,15 +201,15 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 	})
 }
 
-// ErrPurgeOnHold says that nothing may be purged now: see Bin.Purge.
+// ErrPurgeOnHold means that purges are suspended: see Bin.Purge.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// Purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the
-// purge; otherwise the item's time is up. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal
-// is not yet replayed, because that journal may undelete the item.
+// Purge permanently removes an item from the trash. key is passport + "/" + id. requested is true for an explicit request, and
+// false if the item has expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet
+// replayed, because that journal may undelete the item.
 //
-// Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the
-// newest one left, so a replay must not remove it.
+// Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the newest
+// one left, so a replay must not remove it.
 func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -225,7 +227,7 @@ func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 
 // PurgeAll purges what a customer has deleted so far, at the provider's request.
 func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
-	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
+	// Trash IDs begin with the deletion time, so comparing with began skips items that are deleted from now on.
 	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
 	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
 		if id >= began {
@@ -242,7 +244,7 @@ func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
 	return err
 }
 
-// purgeBatch is one transaction of Purge. It reports whether the item is gone: a large place takes several.
+// purgeBatch runs one transaction of Purge, and reports whether the item is gone. A large folder needs several transactions.
 func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
 	var d rows.TrashItem
 	if !t.Get(rows.PrefixTrash+key, &d) {
@@ -254,16 +256,16 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	}
 
 	var p rows.Place
-	ownsPlace := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	ownsFolder := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
 	if d.Name != "" {
 		tr.DropFile(t, holder, d.File)
-	} else if ownsPlace {
+	} else if ownsFolder {
 		if gone := tr.DropPlace(t, p); !gone {
 			return false, nil
 		}
 	}
 
-	if ownsPlace && requested {
+	if ownsFolder && requested {
 		entry := journal.NewEntry(p, journal.EntryPurge, d.Name)
 		entry.Version = d.File.Blob
 		journal.RecordEntry(t, holder, tr.Now(), entry)
@@ -280,9 +282,9 @@ func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	t.Schedule(rows.AtOnce, rows.JobDeleteBlob, f.Blob)
 }
 
-// DropFiles permanently removes one batch of a place's files. It returns true with the last batch.
+// DropFiles permanently removes one batch of a folder's files. It returns true after the last batch.
 func (tr *Bin) DropFiles(t *rows.Txn, p rows.Place) (done bool) {
-	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
+	// First delete the files' revision rows. If any remain, leave the rest to the next call.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
 	if found && len(rows.Scan[rows.Raw](t, revisionKeys, "", 1)) > 0 {
@@ -302,7 +304,7 @@ func (tr *Bin) DropFiles(t *rows.Txn, p rows.Place) (done bool) {
 	return len(batch) < rows.PageSize
 }
 
-// DropPlace is like DropFiles, but removes the place too with the last batch.
+// DropFolder is like DropFiles, but also removes the folder after the last batch.
 func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	if !tr.DropFiles(t, p) {
 		return false
@@ -323,7 +325,7 @@ func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	return true
 }
 
-// HasDeleted reports whether the trash has a file of the place.
+// HasTrashedFiles reports whether the trash contains any item from the folder.
 func HasDeleted(t *rows.Txn, p rows.Place) bool {
 	for after := ""; ; {
 		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)

@@ -1,3 +1,3 @@
-// Package uploads reads the content of a file from a request, within the limits, and for as long as the access is allowed.
-// Start reading at Limiter.Begin.
+// Package uploads reads a file's content from a request. It enforces size and concurrency limits, and aborts the transfer if
+// access is revoked. Start reading at Limiter.Begin.
 package uploads

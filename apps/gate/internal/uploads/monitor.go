@@ -13,25 +13,26 @@ const (
 	chunkTimeout  = time.Minute            // the deadline for one chunk
 )
 
-// ErrClientGone says that the connection broke during a transfer.
+// ErrClientGone means that the connection broke during a transfer.
 var ErrClientGone = errors.New("the client has disconnected")
 
 // Monitor aborts an upload or a download that is no longer allowed.
 type Monitor struct {
-	checkEnded   func() error // a cheap check whether the grant has ended, for each chunk; nil for a holder
+	checkEnded   func() error // a cheap per-chunk check that the grant has not ended; nil for a holder
 	checkAllowed func() error // the full access check, once a second
 
-	lastCheck, lastFullCheck time.Time // the times of the last check, and of the last full check
-	unchecked                int64     // bytes transferred since the last check
+	lastCheck, lastFullCheck time.Time
+	unchecked                int64 // bytes transferred since the last check
 }
 
-// Watch starts monitoring with these checks.
+// Watch starts monitoring. ended is the cheap per-chunk check, and may be nil. allowed is the full access check, which runs once
+// a second.
 func (w *Monitor) Watch(ended, allowed func() error) {
 	now := time.Now()
 	*w = Monitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
 }
 
-// Transferred counts n more bytes.
+// AddTransferred records that n more bytes were transferred.
 func (w *Monitor) Transferred(n int64) { w.unchecked += n }
 
 // RunDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each

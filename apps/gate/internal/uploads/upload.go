@@ -70,11 +70,11 @@ type Upload struct {
 	err      error
 }
 
-// ErrFull is the answer while the disk has no room.
+// ErrFull is returned while the disk is full.
 var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
-// Begin makes the checks that need no content, and returns the upload. Before reading, the caller must pass its access
-// checks to Upload.Watch. Afterwards it must call Upload.End.
+// Begin validates the request's headers, checks the limits, and returns the upload. Before reading, the caller must pass its
+// access checks to Upload.Watch. Afterwards it must call Upload.End.
 func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
@@ -92,7 +92,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	}
 
 	maxSize := us.MaxFileBytes
-	// Start with maxSize + 1, so that the call of Limit below lowers the maximum and sets its error.
+	// Start with maxSize + 1, so that the LimitSize call below lowers the maximum and sets its error.
 	u := &Upload{MediaType: mediaType, DeclaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.HasRoom}
 	u.connection = connection
 	// After End, every Read fails: the request's body must not be read once the handler has returned.
@@ -130,7 +130,8 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	return u, nil
 }
 
-// Limit lowers the maximum size. It returns the error at once if the request declares a larger size.
+// LimitSize lowers the upload's maximum size, and sets the error for exceeding it. It returns that error immediately if the
+// request declares a larger size.
 func (u *Upload) Limit(maxSize int64, tooLarge error) error {
 	if maxSize < u.maxSize {
 		u.maxSize = maxSize
@@ -196,7 +197,8 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// Result returns the upload's own error in place of err, if it has one, because stores wrap a reader's error in many ways.
+// UnderlyingError returns the error that reading the upload hit, if err is non-nil and there was one. Otherwise it returns err.
+// It is needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) Result(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -216,14 +218,14 @@ func (u *Upload) Received() int64 {
 	return u.size
 }
 
-// Fail replaces the upload's own error.
+// Fail makes further reads return err, replacing any earlier error.
 func (u *Upload) Fail(err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.err = err
 }
 
-// LiftWriteDeadline removes the deadline for the response.
+// ClearWriteDeadline removes the deadline for writing the response.
 func (u *Upload) LiftWriteDeadline() {
 	_ = u.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
 }
@@ -231,10 +233,11 @@ func (u *Upload) LiftWriteDeadline() {
 // Sum returns the SHA-256 of the content, once all of it is read.
 func (u *Upload) Sum() []byte { return u.hash.Sum(nil) }
 
-// Digest is like Sum, in the form that a receipt has.
+// Digest is like Sum, but returns the hash in the format that receipts use.
 func (u *Upload) Digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
-// Extension returns the extension for an appended file's name. It is never that of an executable.
+// Extension returns the file name extension for an appended file, based on its media type. It never returns an executable's
+// extension.
 func (u *Upload) Extension() string {
 	mediaType, _, _ := mime.ParseMediaType(u.MediaType)
 	return map[string]string{"application/json": ".json", "application/x-ndjson": ".ndjson", "application/pdf": ".pdf",
