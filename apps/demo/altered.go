@@ -18,7 +18,7 @@ import (
 func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	domain := strings.TrimPrefix(s.sh.vars["site"], "http://")
 	const thief = "thieves.example"
-	forged := thief[len(thief)-len(domain):] // as long as localhost:PORT, so that it fits into the same rows
+	forged := thief[len(thief)-len(domain):] // the same length as localhost:PORT, so the rows stay valid
 
 	n := s.servers.nodesOf(home)[2]
 	s.sh.vars["node"] = n.url
@@ -38,7 +38,7 @@ func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	return n.alter(ctx, forged, domain)
 }
 
-// alter stops the node, replaces a text in all rows of its state, and starts it again.
+// alter stops the node, replaces old with forged in all rows of its state, and restarts the node.
 func (n *process) alter(ctx context.Context, old, forged string) error {
 	n.signal(syscall.SIGTERM, patience)
 
@@ -70,7 +70,7 @@ func replaceAll(db *pebble.DB, old, forged []byte) error {
 	return errors.Join(err, rows.Close())
 }
 
-// silent leaves out what Pebble says when all is well.
+// silent is a Pebble logger that drops informational messages.
 type silent struct{ pebble.Logger }
 
 func (silent) Infof(string, ...any) {}

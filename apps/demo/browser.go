@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/internal/retry"
 )
 
-// maxAnswer limits how much is read of a response, in bytes.
+// maxResponse is the maximum number of bytes read from a response.
 const maxAnswer = 1 << 20
 
-// polling is how the demo waits for a server, or for a refresh of a cache or of the zone.
+// polling is the retry policy with which the demo waits for a server to start, or for a cache or the root zone to refresh.
 var polling = retry.Policy{For: patience, First: 20 * time.Millisecond, Max: 100 * time.Millisecond}
 
 // browser sends Alice's HTTP requests, and keeps her cookies.
@@ -34,7 +34,7 @@ func newBrowser(sh *shell) (*browser, error) {
 	return &browser{sh: sh, client: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, nil
 }
 
-// stay follows no redirect, like curl.
+// noRedirect makes an http.Client return redirects instead of following them, like curl.
 func stay(*http.Request, []*http.Request) error {
 	return http.ErrUseLastResponse
 }
@@ -51,7 +51,7 @@ func (b *browser) get(ctx context.Context, url, token string) (*http.Response, e
 	return b.client.Do(request)
 }
 
-// fetch returns the text of an answer, and an error unless it has the status want.
+// fetch returns the body of a response, and an error unless the status is want.
 func (b *browser) fetch(ctx context.Context, url string, want int) (string, error) {
 	answer, err := b.get(ctx, url, "")
 	if err != nil {
@@ -72,7 +72,7 @@ func (b *browser) await(ctx context.Context, url string, want int) (string, erro
 	return retry.Do(ctx, polling, func() (string, error) { return b.fetch(ctx, url, want) })
 }
 
-// awaitText is await for a response of any status that has all the texts.
+// awaitText polls url until the response body contains all the texts, whatever the status.
 func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (string, error) {
 	return retry.Do(ctx, polling, func() (string, error) {
 		body, err := b.fetch(ctx, url, http.StatusOK)
@@ -103,7 +103,8 @@ func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status i
 
 type fetcher func(ctx context.Context, url string, status int) (string, error)
 
-// logIn does what her browser does: it follows the attestor to its login, sends the form, and follows it back.
+// logIn logs in at the attestor like a browser: it follows the redirect to the login page, submits the form, and follows the
+// redirects back.
 func (b *browser) logIn(ctx context.Context, address string) error {
 	answer, err := b.get(ctx, address, "")
 	if err != nil {

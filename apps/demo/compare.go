@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	madeUpPeople = "300" // so that a group of 200 is left if one range of age is taken out
+	madeUpPeople = "300" // enough to leave a group of 200 when one age range is excluded
 	questions    = `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30,40,50,65]},"edges":[0,1000,5000,20000,50000,100000],
 "texts":{"en":{"title":"Savings of made-up people","age":"Age in years","value":"Savings in EUR"},
 "de":{"title":"Erspartes erfundener Personen","age":"Alter in Jahren","value":"Erspartes in EUR"}}}`
 )
 
-// startCoalition registers a coalition and starts its server. It sets $club. Made-up people then join it while the story
-// goes on, until s.joined returns. Call stop before the servers end.
+// startCoalition registers a coalition, starts its server, and sets $club. Simulated members then join in the background;
+// s.joined waits for them. Call stop before stopping the servers.
 func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 	free, err := freeAddresses(1)
 	if err != nil {
@@ -32,7 +32,7 @@ func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 		return nil, err
 	}
 
-	short, err := os.MkdirTemp("", "dcann-") // the path of the data may be too long for a socket
+	short, err := os.MkdirTemp("", "dcann-") // the data directory's path may be too long for a socket
 	if err != nil {
 		return nil, err
 	}

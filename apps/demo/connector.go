@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// DefaultApp is where the demonstration expects the reader's own web application.
+// DefaultAppURL is the URL at which the demo expects the user's own web application.
 const DefaultApp = "http://localhost:3000"
 
-// startConnector sets up and starts a connector for the reader's application at $app. It sets $issuer, $api, $secret and
+// startConnector sets up and starts a connector for the user's application at $app. It sets $issuer, $api, $secret and
 // $webhook_secret.
 func (s *servers) startConnector(ctx context.Context) error {
 	free, err := freeAddresses(2)

@@ -11,9 +11,10 @@ import (
 
 const asCustomer = " --wallet $dir/customer" + inZone
 
-// customer is a holder for a company's own tests. Her purchases are in a private strand, and she has granted them to the shop.
+// customer is a sample holder that a company can use in its own tests. The holder's purchases are in a private strand, and are
+// granted to the shop.
 type customer struct {
-	sh     *shell // has its own variables, so that create can run beside other steps
+	sh     *shell // has its own variables, so that create can run concurrently with other steps
 	orders *orders
 }
 
@@ -22,8 +23,9 @@ func newCustomer(story *shell, madeUp *orders) *customer {
 	return &customer{sh: sh, orders: &orders{sh: sh, purchases: madeUp.purchases}}
 }
 
-// create returns the variables $customer, $grant and $expired_grant. It also returns what a company really has of a grant at first:
-// $grant_provider and $grant_name from the wallet's answer, and $grant_nonce from its own request.
+// create sets up the customer, and returns the variables $customer, $grant and $expired_grant. It also returns the values that a
+// company has before it fetches a grant: $grant_provider and $grant_name from the wallet's response, and $grant_nonce from its
+// own request.
 func (c *customer) create(ctx context.Context) (map[string]string, error) {
 	if err := c.orders.writeRecords("customer-records"); err != nil {
 		return nil, err
@@ -66,8 +68,8 @@ func (c *customer) grantToShop(ctx context.Context) (_ *grant.Grant, err error) 
 	return grant.Parse(text)
 }
 
-// backdate signs a copy of a grant that expired 30 days before that one began, so that a company's library reports it as ended.
-// A test cannot wait for that.
+// backdate signs a copy of g that expired 30 days before g was issued. A company's tests can use the copy to see how their
+// library reports an expired grant, without waiting for an expiry.
 func (c *customer) backdate(g *grant.Grant) (*grant.Grant, error) {
 	file, _ := wallet.Dir(c.sh.path("customer")).KeyFile("grant")
 	key, err := wallet.ReadKey(file)

@@ -1,7 +1,9 @@
-// Package demo is what dcann demo runs: real servers on this machine, and a story told on them that verifies what it says.
+// Package demo implements dcann demo. It starts real servers on this machine, and runs a scripted walkthrough on them, called a
+// story, which checks the result of each step.
 //
-// The stories are in story.go. The short one is that of a passport and a grant: two registries, two gates and a shop. The long
-// one adds faults and further applications. Both run the commands that they print, and manage their servers as an operator does.
+// The stories are in story.go. The short story shows a passport and a grant, with two registries, two gates and a shop. The long
+// story adds faults and further applications. Both run the commands that they print, and manage their servers as an operator
+// does.
 package demo
 
 import (
@@ -21,17 +23,17 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Dcann runs another dcann command in this process, as if it were typed, and writes its result to stdout.
-// The root command implements it. So the demonstration runs the same commands that an operator types.
+// CommandRunner runs a dcann command in this process, and writes its output to stdout. The root command implements it, so the
+// demo runs the same commands that an operator types.
 type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
-// Env is what the demonstration needs of the command that runs it.
+// Env holds the dependencies that the calling command provides to the demo.
 type Env struct {
 	Dcann  Dcann
-	Stdout io.Writer // gets the story
+	Stdout io.Writer // receives the story's text
 	Say    func(format string, args ...any)
 
-	// Variables are the environment of the servers, in the form of os.Environ.
+	// Variables are the environment variables for the server processes, in the form of os.Environ.
 	Variables []string
 }
 
@@ -41,7 +43,7 @@ type Options struct {
 	Once, Full, NoStory bool
 }
 
-// Run starts the servers, tells a story, and serves until ctx ends.
+// Run starts the servers, runs a story, and keeps serving until ctx ends.
 func Run(ctx context.Context, env Env, o Options) (err error) {
 	if o.Data == "" {
 		if o.Data, err = os.MkdirTemp("", "dcann-demo-"); err != nil {
@@ -64,14 +66,14 @@ func Run(ctx context.Context, env Env, o Options) (err error) {
 		return errtag.Usagef("--http %q: expected host:port", o.HTTP)
 	}
 
-	// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
-	// pipe has ended, such as head.
+	// Nodes do not exit on SIGHUP or SIGPIPE, so this process must catch both and stop the nodes. SIGPIPE arrives when the output
+	// is piped to a program that has exited, such as head.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	if err := run(ctx, env, o); ctx.Err() == nil {
 		return err
 	}
-	return nil // interrupted: the reader has seen enough
+	return nil // an interrupt by the user is not an error
 }
 
 const opening = `Starting two countries locally. Alice and Corner Shop are in xz, and two vaults are in xy.
@@ -116,7 +118,7 @@ func run(ctx context.Context, env Env, o Options) error {
 	case o.Once:
 		fmt.Fprint(env.Stdout, "\nThe servers have stopped. Omit --once to keep them running, or add --full for a longer demo.\n")
 		return nil
-	case !o.NoStory && !o.Full: // the long story has started it
+	case !o.NoStory && !o.Full: // the long story has already started the attestor
 		if err := s.servers.startAttestor(ctx); err != nil {
 			return err
 		}
@@ -135,7 +137,7 @@ func newDir(data, name string) (string, error) {
 	}
 }
 
-// freeOr returns address, or an address with any free port if another program uses it.
+// freeOr returns address if it is free, and otherwise a loopback address with port 0.
 func freeOr(address string) string {
 	l, err := net.Listen("tcp", address)
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
+// envFile is a shell script with the demo's settings. It exists in the --data directory while the demo is ready for use, and
+// begins with envHead.
 const (
 	envFile = "env"
 	envHead = "# Settings for a shell beside dcann demo.\n"
@@ -29,7 +30,7 @@ const (
 	jsonHead   = "{\n  \"generator\": \"dcann demo\","
 )
 
-// envGuard makes a shell refuse the settings when the process of the demo is gone.
+// envGuard is shell code that makes sourcing envFile fail if the demo's process has exited.
 const envGuard = `if ! kill -0 %d 2>/dev/null; then
   echo "the dcann demo that wrote these settings has ended: start it again" >&2
   return 1
@@ -51,7 +52,7 @@ var envVariables = [][2]string{
 	{"nodes", "$xz"}, // DCANN_REGISTRY stays a single URL, because programs append paths to it
 }
 
-// writeEnv writes the reader's settings: as JSON beside file, and then for a shell.
+// writeEnv writes the demo's settings twice: first as JSON to file.json, and then as a shell script to file.
 func writeEnv(sh *shell, file string) error {
 	if err := writeEnvJSON(sh, file+jsonSuffix); err != nil {
 		return err
@@ -63,7 +64,7 @@ func writeEnv(sh *shell, file string) error {
 	for _, v := range envVariables {
 		fmt.Fprintf(&script, "%s=%s\n", v[0], text.ShellWord(sh.expand(v[1])))
 	}
-	script.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
+	script.WriteString("unset DCANN_TRUST\n") // a trust file would override the root zone
 	return publishSettings(sh, file, []byte(script.String()))
 }
 
@@ -84,10 +85,11 @@ func writeEnvJSON(sh *shell, file string) error {
 	return publishSettings(sh, file, append(text, '\n'))
 }
 
-// publishSettings creates a file of settings.
+// publishSettings creates a settings file that disappears when the demo exits.
 //
-// Scripts wait until the file exists, and a killed demo cannot remove it. So on Linux it is a link through this process's
-// directory in /proc, which goes with the process. Elsewhere only the process ID in the file protects the reader.
+// Scripts wait until the file exists, and a killed demo cannot remove it. On Linux the file is therefore a symlink through this
+// process's directory in /proc, which vanishes with the process. On other systems, only the process ID in the file reveals that
+// it is stale.
 func publishSettings(sh *shell, file string, text []byte) error {
 	stored := sh.path(filepath.Base(file))
 	if err := durable.Create(stored, text, 0o600); err != nil {
@@ -99,7 +101,7 @@ func publishSettings(sh *shell, file string, text []byte) error {
 	return nil
 }
 
-// linkWhileRunning makes a link to an absolute path, which dangles once this process has ended.
+// linkWhileRunning creates a symlink to an absolute path. The symlink dangles once this process has exited.
 func linkWhileRunning(path, link string) error {
 	target := fmt.Sprintf("/proc/%d/root%s", os.Getpid(), path)
 	if _, err := os.Stat(target); err != nil {
@@ -108,10 +110,10 @@ func linkWhileRunning(path, link string) error {
 	return os.Symlink(target, link)
 }
 
-// envTarget matches where the link of publishSettings leads.
+// envTarget matches the target of a symlink that publishSettings creates.
 var envTarget = regexp.MustCompile(`^/proc/\d+/root/.*/env(\.json)?$`)
 
-// removeOldEnv removes the settings that a killed demo has left. It refuses any other file of those names.
+// removeOldEnv removes the settings files left by a killed demo. It returns an error if such a file was not written by the demo.
 func removeOldEnv(file string) error {
 	if err := removeOldSettings(file, envHead); err != nil {
 		return err

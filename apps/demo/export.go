@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// orders makes up an export of Alice's Amazon orders, and imports it.
+// orders generates a sample export of Alice's Amazon orders, and imports it.
 type orders struct {
 	sh        *shell
 	purchases []shop.Purchase // set by writeExport
@@ -32,7 +32,7 @@ const (
 	exportMonths = 36
 )
 
-// madeUpPurchases returns two purchases for each month of the export. The last are of the first day of this month.
+// madeUpPurchases returns two purchases for each month of the export. The newest are dated the first day of the current month.
 func madeUpPurchases(now time.Time) (all []shop.Purchase) {
 	coffee := [2]string{"Coffee beans", "14.50"}
 	others := [][2]string{{"Running shoes", "64.00"}, {"Paperback novel", "11.99"}, {"Olive oil", "11.00"},
@@ -50,7 +50,7 @@ func madeUpPurchases(now time.Time) (all []shop.Purchase) {
 	return all
 }
 
-// exportOf returns the ZIP file in which Amazon would send these purchases.
+// exportOf returns the purchases as a ZIP file in the format of Amazon's data export.
 func exportOf(purchases []shop.Purchase) ([]byte, error) {
 	rows := [][]string{{"Website", "Order ID", "Order Date", "Currency", "Unit Price", "Unit Price Tax", "Total Discounts",
 		"Total Owed", "ASIN", "Quantity", "Order Status", "Shipping Address", "Product Name"}}
@@ -80,7 +80,8 @@ func (o *orders) writeExport() error {
 	return os.WriteFile(o.sh.vars["orders"], export, 0o600)
 }
 
-// importExport turns the export into files of records in $records. The importer needs Node.js, and the demo only Go.
+// importExport converts the export into record files in $records. The importer needs Node.js, which the demo does not require, so
+// without Node.js importExport writes the files directly.
 func (o *orders) importExport(ctx context.Context) error {
 	o.sh.vars["records"] = o.sh.path("records")
 	if exec.CommandContext(ctx, "node", "-e", `process.exit(+(parseInt(process.versions.node) < 22))`).Run() != nil {
@@ -109,7 +110,7 @@ func (o *orders) importExport(ctx context.Context) error {
 	return nil
 }
 
-// writeRecords writes the made-up purchases to a directory of the story, in the files that the importer would make.
+// writeRecords writes the sample purchases to dir in the story's directory, as the same files that the importer would produce.
 func (o *orders) writeRecords(dir string) error {
 	files := map[string][]byte{}
 	for _, p := range o.purchases {
@@ -130,7 +131,7 @@ func (o *orders) writeRecords(dir string) error {
 
 func monthOf(p shop.Purchase) string { return p.Date[:len("2026-03")] }
 
-// lastYear returns what the shop must say of the purchases from the month since on.
+// lastYear returns the summary that the shop should show for the purchases in or after the month since.
 func (o *orders) lastYear(since string) string {
 	page := shop.Page{Since: since}
 	for _, p := range o.purchases {

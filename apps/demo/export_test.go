@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// The demo imports a sample export of orders with an importer in JavaScript. Without Node.js, which an empty directory as PATH
-// simulates, it must say so and still write the same purchases.
+// The demo imports its sample orders with the JavaScript importer. Without Node.js, simulated by an empty PATH directory, it must
+// not print the importer's command, and must still write the same purchases.
 func TestImportGivesSamePurchasesWithAndWithoutNodeJS(t *testing.T) {
 	testkit.Tool(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {

@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// faultScenes are the long story's thief, its dishonest node (altered.go) and its country that fails.
+// faultScenes are the long story's failure scenes: a stolen key, a dishonest node (altered.go) and a country's outage.
 type faultScenes struct {
 	sh      *shell
 	browser *browser
 	servers *servers
 }
 
-// Flags that the printed lines leave out. Bob and Carol have key files, and no recovery sheet.
+// These flags are omitted from the printed commands. Bob and Carol have key files instead of a recovery sheet.
 const (
 	asBob   = " --wallet $dir/bob --registry $xz" + patiently
 	asCarol = " --wallet $dir/carol --registry $xy" + patiently
@@ -54,7 +54,7 @@ func (s *faultScenes) bobRecovers(ctx context.Context) error {
 	return s.sh.expectError(ctx, asBob, again, registry.Forbidden)
 }
 
-// proofIsAltered leaves the file trust.txt.
+// proofIsAltered shows that a tampered proof fails verification. It leaves trust.txt behind for later scenes.
 func (s *faultScenes) proofIsAltered(ctx context.Context) error {
 	origin := proof.Origin(home+".localhost", node.DefaultDevCountry, 0)
 	err := s.sh.runAll(ctx, fmt.Sprintf("trust --key $dir/xz/n1/%s --origin %s > $dir/trust.txt", node.CheckpointKeyFile, origin))
@@ -111,7 +111,7 @@ func (s *faultScenes) carolRegisters(ctx context.Context) (err error) {
 	return s.resolveCarol(ctx, s.sh.expand("${vault_url}s/carol/"))
 }
 
-// resolveCarol asks the company's resolver until its response has all the texts.
+// resolveCarol looks up Carol at the company's resolver until the response contains all the texts.
 func (s *faultScenes) resolveCarol(ctx context.Context, texts ...string) error {
 	s.sh.print("$ curl -s $resolver/v1/records/$carol")
 	body, err := s.browser.awaitText(ctx, urlOf(s.sh.vars["explorer"])+wire.RecordPath(registry.ID(s.sh.vars["carol"])), texts...)
@@ -150,7 +150,7 @@ func (s *faultScenes) countryIsSuspended(ctx context.Context) error {
 	return s.resolveCarol(ctx, wire.ProblemBase+string(registry.Suspended))
 }
 
-// boardDecides gives the country abroad a status. Two of the three members sign.
+// boardDecides sets the status of country xy in the root zone. Two of the three board members sign the change.
 func (s *faultScenes) boardDecides(ctx context.Context, status, reason string) error {
 	s.sh.vars["proposal"] = s.sh.path(status + ".json")
 	return s.sh.tell(ctx, "",

@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// grantScenes are the second half of the short story: the shop gets a grant, reads under it, and loses it.
+// grantScenes are the second half of the short story: the shop receives a grant, reads data with it, and loses it.
 type grantScenes struct {
 	sh      *shell
 	browser *browser
 	orders  *orders
 }
 
-// approve fetches a request from the shop, and grants it. It sets $link and $back.
+// approve fetches a grant request from the shop, and approves it as Alice. It sets $link and $back.
 func (s *grantScenes) approve(ctx context.Context) (err error) {
 	if s.sh.vars["link"], err = s.browser.await(ctx, s.sh.expand("$site/ask-records"), http.StatusSeeOther); err != nil {
 		return err
@@ -44,7 +44,8 @@ func (s *grantScenes) shopReads(ctx context.Context) error {
 	return s.browser.visit(ctx, s.browser.await, "$back", http.StatusOK, s.sh.expand("read $year at Vault One in xy"))
 }
 
-// restIsRefused asks the gate itself, since package company sends no token outside the grant.
+// restIsRefused shows that the gate rejects reads outside the grant. It calls the gate directly, because package company never
+// sends a token to a URL outside the grant.
 func (s *grantScenes) restIsRefused(ctx context.Context) error {
 	if _, err := s.sh.run(ctx, "fetch grant $link $back"+asShop+" > $dir/alice.grant"); err != nil {
 		return err
@@ -88,7 +89,8 @@ func (s *grantScenes) aliceMoves(ctx context.Context) error {
 	return s.browser.visit(ctx, s.browser.await, "$site/read", http.StatusOK, s.sh.expand("read $year at Vault Two in xy"))
 }
 
-// aliceRevokes asks only once, because a revocation holds as soon as it is answered.
+// aliceRevokes revokes the shop's grant. It checks the shop's next read without retrying, because a revocation takes effect as
+// soon as the gate acknowledges it.
 func (s *grantScenes) aliceRevokes(ctx context.Context) error {
 	if err := s.sh.alice(ctx, "grant revoke $shop"); err != nil {
 		return err
@@ -113,7 +115,8 @@ func (s *grantScenes) aliceReadsReceipts(ctx context.Context) error {
 	return nil
 }
 
-// shopIsSold waits for the refusal, because the gate learns of the sale from the registry.
+// shopIsSold shows that a sale ends the shop's grant. It polls for the rejection, because the gate must first learn of the sale
+// from the registry.
 func (s *grantScenes) shopIsSold(ctx context.Context) error {
 	if err := s.approve(ctx); err != nil {
 		return err

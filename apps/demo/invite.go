@@ -13,14 +13,14 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// handover prepares the running demo for its reader.
+// handover prepares the running demo for the user to explore.
 type handover struct {
 	sh      *shell
 	servers *servers
 	orders  *orders
 }
 
-// run starts the servers that the reader needs, writes the file env, and keeps everything running until ctx ends.
+// run starts the remaining servers, writes the settings file env, and keeps everything running until ctx ends.
 func (h *handover) run(ctx context.Context, env string) error {
 	if err := h.prepare(ctx); err != nil {
 		return err
@@ -39,7 +39,8 @@ func (h *handover) run(ctx context.Context, env string) error {
 	return h.servers.fleet.watch(ctx)
 }
 
-// prepare starts the last servers, and makes the shop's customer meanwhile: both mostly wait for the registry's seals.
+// prepare starts the remaining servers and creates the shop's sample customer. It does both concurrently, because they mostly
+// wait for the registry to publish their changes.
 func (h *handover) prepare(ctx context.Context) error {
 	customer := newCustomer(h.sh, h.orders)
 	var made map[string]string
@@ -63,7 +64,8 @@ func (h *handover) prepare(ctx context.Context) error {
 	return nil
 }
 
-// startWebsite serves $www and $APP_URL at $domain. An organisation that the reader registers proves its domain there.
+// startWebsite serves $www and $APP_URL at $domain, so that an organisation that the user registers can prove that it owns the
+// domain.
 func (h *handover) startWebsite() (stop func(), _ error) {
 	app, err := url.Parse(h.sh.vars["app"])
 	if err != nil {
@@ -81,8 +83,8 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 	return serveOn(listener, website(http.Dir(h.sh.vars["www"]), app)), nil
 }
 
-// invite writes the settings of a new holder to a file, and prints what to open. The settings name a wallet of
-// the demonstration, so that a real one stays as it is.
+// invite writes the settings for a new holder to a file, and prints the URLs to open. The settings point to a wallet in the
+// demo's directory, so that the user's real wallet is not touched.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
 	h.sh.vars["wallet_url"] = h.servers.walletURL()
@@ -103,7 +105,8 @@ func (h *handover) invite(file string) error {
 	return nil
 }
 
-// The demo ends with what to open: first the registry, then the applications. The README shows the lookup with its response.
+// The demo's closing text lists the URLs to open: first the registry's, then the applications'. The README shows the lookup with
+// its response.
 const (
 	closingHead = `
 The demo keeps running until you press Ctrl-C.

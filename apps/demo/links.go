@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// aliceShowsHerNumber is the scene of identity links.
+// aliceShowsHerNumber demonstrates identity links: Alice shares an attested phone number with the shop.
 func (s *useScenes) aliceShowsHerNumber(ctx context.Context) (err error) {
 	if err := s.servers.startAttestor(ctx); err != nil {
 		return err

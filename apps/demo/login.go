@@ -18,13 +18,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// madeUpLogin is an OpenID Connect provider without accounts. Its code is the payload of the ID token.
+// madeUpLogin is a fake OpenID Connect provider without accounts. Its authorization code is simply the ID token's payload.
 type madeUpLogin struct {
 	issuer string
 	key    ed25519.PrivateKey
 }
 
-// ServeLogin serves a made-up login until ctx is done, and returns its issuer.
+// ServeFakeLogin serves a fake OpenID Connect provider until ctx is done, and returns its issuer URL.
 func ServeLogin(ctx context.Context, address string) (string, error) {
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -59,10 +59,10 @@ func ServeLogin(ctx context.Context, address string) (string, error) {
 
 func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.MarshalWrite(w, v) // an error means that the caller has gone
+	_ = json.MarshalWrite(w, v) // an error means that the client has disconnected
 }
 
-// madeUpNumber is from a range that France keeps for fiction.
+// madeUpNumber is a phone number from a range that France reserves for fiction.
 const madeUpNumber = "+33639980123"
 
 type loginField struct{ Name, Label, Value string }
@@ -80,7 +80,7 @@ var loginText string
 
 var loginPage = template.Must(template.New("login").Parse(loginText))
 
-// authorize shows the form, and takes it. A field that is left out has its example.
+// authorize shows the login form, and handles its submission. An empty field defaults to its example value.
 func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !attest.OnLoopback(q.Get("redirect_uri")) {
@@ -89,7 +89,7 @@ func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Method != http.MethodPost {
-		_ = loginPage.Execute(w, loginFields()) // an error means that the browser has gone
+		_ = loginPage.Execute(w, loginFields()) // an error means that the browser has disconnected
 		return
 	}
 

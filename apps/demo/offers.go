@@ -10,15 +10,16 @@ import (
 	"github.com/dcann/dcann/internal/retry"
 )
 
-// useScenes are the long story's applications: an offer, an identity link (links.go) and a comparison (compare.go).
+// useScenes are the long story's application scenes: an offer, an identity link (links.go) and a comparison (compare.go).
 type useScenes struct {
 	sh      *shell
 	browser *browser
 	servers *servers
-	joined  func() error // waits for the made-up members of the coalition
+	joined  func() error // waits until the simulated members have joined the coalition
 }
 
-// aliceAcceptsOffer waits for the offer, because the wallet's host collects it in its own time.
+// aliceAcceptsOffer finds and accepts the shop's offer. It polls for the offer, because the wallet's host collects offers in the
+// background.
 func (s *useScenes) aliceAcceptsOffer(ctx context.Context) error {
 	if err := s.servers.startSites(ctx, "wallet"); err != nil {
 		return err

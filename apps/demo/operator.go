@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withoutSocket is a flag of dcann cluster init. By default, the operator's address is a socket in the node's data, but
-// the demo's directory may be too deep for the path of a socket. setOperatorAddresses then gives each node a port.
+// withoutSocket is a flag for dcann cluster init. By default, the admin socket is a Unix socket in the node's data directory, but
+// the demo's path may be too long for that. setAdminAddresses gives each node a TCP port instead.
 const withoutSocket = "--set=admin=off"
 
 var adminSetting = regexp.MustCompile(`(?m)^admin: .*$`)
 
-// setOperatorAddresses writes one address into the settings of each of the nodes n1, n2, … in a cluster's directory.
+// setAdminAddresses sets the admin socket address in the config file of each node n1, n2, … in a cluster's directory.
 func setOperatorAddresses(dir string, addresses []string) error {
 	for i, address := range addresses {
 		file := filepath.Join(dir, fmt.Sprintf("n%d", i+1), nodeFile)
@@ -38,8 +38,9 @@ func setOperatorAddresses(dir string, addresses []string) error {
 	return nil
 }
 
-// confirmClock does the operator's job after the laptop has slept, until ctx ends. Where the uptime leaves out a sleep, as on
-// macOS or in a virtual machine, the node sees its clock jump. It then writes nothing until the clock is confirmed.
+// confirmClock runs dcann cluster confirm-clock whenever node n suspects its clock, until ctx ends. Where uptime excludes sleep,
+// as on macOS or in a virtual machine, a node sees its clock jump after the machine has slept. It then rejects writes until the
+// clock is confirmed.
 func (c *fleet) confirmClock(ctx context.Context, n *process) {
 	for timeutil.Sleep(ctx, time.Second) {
 		if n.suspectsClock(ctx) {
@@ -48,7 +49,7 @@ func (c *fleet) confirmClock(ctx context.Context, n *process) {
 	}
 }
 
-// suspectsClock reports whether the node names its clock as a reason why it is not ready.
+// suspectsClock reports whether the node's readiness check fails because of a suspect clock.
 func (n *process) suspectsClock(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

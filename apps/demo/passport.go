@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// passportScenes begin both stories with the registry's main job: a passport leads to a vault, also when a node fails.
+// passportScenes open both stories. They show that the registry resolves a passport to its vault, even when a node fails.
 type passportScenes struct {
 	sh      *shell
 	browser *browser
@@ -49,7 +49,7 @@ func (s *passportScenes) aliceFillsVault(ctx context.Context) (err error) {
 		"vault put purchases $records/purchase")
 }
 
-// resolveAlice asks the company's resolver until ok accepts its proved answer.
+// resolveAlice looks up Alice at the company's resolver until the response is verified and satisfies ok.
 func (s *passportScenes) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
 	s.sh.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
 	return retry.Do(ctx, polling, func() (r resolution, _ error) {
@@ -69,7 +69,7 @@ type resolution struct {
 	Metadata wire.DocumentMetadata `json:"didDocumentMetadata"`
 }
 
-// keyLabel names a key of the passport by its use.
+// keyLabel returns a display label for a passport's key, based on the key's use.
 func (r resolution) keyLabel(key wire.VerificationMethod) string {
 	switch {
 	case slices.Contains(r.Document.AssertionMethod, key.ID):
@@ -108,7 +108,8 @@ func (s *passportScenes) companyResolves(ctx context.Context) error {
 	return nil
 }
 
-// leaderIsKilled starts the node again only after the other two have made and proved her change.
+// leaderIsKilled kills the Raft leader, and restarts it only after the other two nodes have committed and proved a change by
+// Alice.
 func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 	cluster := fleet{Env: s.servers.fleet.Env, nodes: s.servers.nodesOf(home)}
 	killed, err := cluster.leader(ctx)
@@ -142,7 +143,7 @@ func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 
 const health = `{"allergy":"nuts"}`
 
-// aliceAddsHealth sets $health to the URL of a file in a strand that is not public.
+// aliceAddsHealth adds a private strand with one file, and sets $health to the file's URL.
 func (s *passportScenes) aliceAddsHealth(ctx context.Context) error {
 	const line = "vault add health --class Health"
 	s.sh.print("$ dcann " + line)

@@ -7,16 +7,16 @@ import (
 	"sync"
 )
 
-// By default, Linux does not give these ports to outgoing connections. So a node that restarts finds its address still free.
+// These ports are below Linux's default ephemeral range, so a node that restarts finds its address still free.
 const (
 	firstPort = 20000
 	portCount = 12000
 )
 
-// reservations keeps the sockets of reserve from the garbage collector, which would close them.
+// reservations holds the sockets opened by reserve, so that the garbage collector does not close them.
 var reservations sync.Map
 
-// freeAddresses returns n unused addresses of this machine, which are reserved until the process ends.
+// freeAddresses returns n unused loopback addresses, which stay reserved until the process exits.
 func freeAddresses(n int) (list []string, err error) {
 	const tries = 1000
 	for range tries {
@@ -33,8 +33,8 @@ func freeAddresses(n int) (list []string, err error) {
 	return nil, fmt.Errorf("no free port between %d and %d in %d tries: %w", firstPort, firstPort+portCount, tries, err)
 }
 
-// reserve checks that a TCP address is free, and holds the UDP port of the same number. A server can start and restart beside
-// that, but no demo picks the address again while its server is down or has yet to start.
+// reserve checks that a TCP address is free, and binds the UDP port with the same number as a lock. A server can still listen on
+// the TCP port, but no other demo picks the address while that server is down or not yet started.
 func reserve(address string) error {
 	socket, err := net.ListenPacket("udp", address)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Among 12,000 ports, 450 independent picks have a duplicate in all but one of 4,000 runs.
+// Without reservations, 450 random picks among 12,000 ports would contain a duplicate in all but 1 of 4,000 runs.
 func TestAddressIsNotPickedAgainBeforeItsServerStarts(t *testing.T) {
 	picked := map[string]bool{}
 	for range 45 {
@@ -21,7 +21,7 @@ func TestAddressIsNotPickedAgainBeforeItsServerStarts(t *testing.T) {
 			}
 			picked[address] = true
 		}
-		runtime.GC() // a reservation must outlast it
+		runtime.GC() // reservations must survive a garbage collection
 	}
 }
 

@@ -17,25 +17,25 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// minFree is the value of --min-free for the nodes of the demonstration.
+// minFree is the value of --min-free for the demo's nodes.
 const minFree = "32MiB"
 
-// process is a node of the demonstration. It runs dcann serve in a process of its own, from this same
-// binary. Without config, args are its whole command: the resolver, or a gate.
+// process is a server that runs as a child process of this same binary. If config is set, it is a registry node that runs dcann
+// serve. Otherwise args is the whole command, such as that of the resolver or a gate.
 type process struct {
 	name   string
-	config string // its node.yaml
-	ready  string // file
-	log    string // file
+	config string // path of its node.yaml
+	ready  string // path of its ready file
+	log    string // path of its log file
 	env    []string
-	args   []string // further ones
+	args   []string // additional arguments
 
-	url   string // set once it answers
+	url   string // set once the server is ready
 	cmd   *exec.Cmd
 	ended chan struct{} // closed when the process has ended
 }
 
-// command returns the arguments of dcann.
+// command returns the command-line arguments for dcann.
 func (n *process) command() (args []string) {
 	if n.config != "" {
 		args = []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}
@@ -43,7 +43,7 @@ func (n *process) command() (args []string) {
 	return append(args, n.args...)
 }
 
-// start starts the process. On Linux the process ends when this one ends, even if this one is killed.
+// start starts the process. On Linux the child exits when the demo does, even if the demo is killed.
 func (n *process) start() error {
 	executable, err := os.Executable()
 	if err != nil {
@@ -56,7 +56,7 @@ func (n *process) start() error {
 	defer log.Close()
 
 	cmd := exec.Command(executable, n.command()...)
-	cmd.Args[0] = "dcann" // whatever the name of this binary
+	cmd.Args[0] = "dcann" // regardless of this binary's file name
 	cmd.Env = n.env
 	cmd.Stderr = log
 	endWithParent(cmd)
@@ -83,7 +83,7 @@ func (n *process) start() error {
 	return nil
 }
 
-// wait waits until the node answers.
+// wait waits until the server has written its ready file, and sets n.url.
 func (n *process) wait(ctx context.Context) error {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -113,13 +113,13 @@ func (n *process) wait(ctx context.Context) error {
 	}
 }
 
-// Two of the exit codes that the manual gives.
+// Exit codes of dcann, as documented in the manual.
 const (
 	exitUsage       = 2
 	exitUnavailable = 3
 )
 
-// why returns the last line that an ended process logged, as an error whose kind fits the exit code.
+// why returns the last log line of an exited process as an error. The error's kind matches the exit code.
 func (n *process) why() error {
 	text, err := os.ReadFile(n.log)
 	if err != nil {
@@ -140,15 +140,15 @@ func (n *process) why() error {
 	return err
 }
 
-// signal sends a signal and waits until the process ends. After patience it kills the process.
-func (n *process) signal(s os.Signal, patience time.Duration) {
+// signal sends a signal and waits for the process to exit. It kills the process if the timeout expires.
+func (n *process) signal(s os.Signal, timeout time.Duration) {
 	if n.cmd == nil {
 		return
 	}
 	_ = n.cmd.Process.Signal(s)
 	select {
 	case <-n.ended:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		_ = n.cmd.Process.Kill()
 		<-n.ended
 	}
@@ -157,7 +157,7 @@ func (n *process) signal(s os.Signal, patience time.Duration) {
 // kill kills the process at once, without a clean shutdown.
 func (n *process) kill() error {
 	n.signal(syscall.SIGKILL, time.Minute)
-	return os.Remove(n.ready) // a killed node cannot remove it
+	return os.Remove(n.ready) // a killed node cannot remove its own ready file
 }
 
 func (n *process) running() bool {

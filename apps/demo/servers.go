@@ -23,18 +23,18 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// servers starts the parties of a story: two registries under a root zone, two vaults, a shop, and further ones
-// as the scenes need them.
+// servers starts the servers of a story: two registries under a root zone, two vaults, a shop, and others as the scenes need
+// them.
 type servers struct {
 	sh      *shell
-	browser *browser // to wait until a server answers
-	fleet   *fleet   // nodes has the two registries, others the gates, the wallet and the explorer
-	env     []string // of these processes
+	browser *browser // used to wait until a server responds
+	fleet   *fleet   // the running registry nodes and other servers
+	env     []string // environment variables for those processes
 
-	policyAbroad string // further flags of dcann cluster init for that country
+	policyAbroad string // extra dcann cluster init flags for the foreign country
 }
 
-// The countries. Alice and the shop are at home, and the vaults are abroad.
+// The codes of the two countries. Alice and the shop are at home, and the vaults are abroad.
 const (
 	home   = string(node.DefaultDevCountry)
 	abroad = "xy"
@@ -47,7 +47,8 @@ func (s *servers) nodesOf(country string) []*process {
 	})
 }
 
-// open starts the countries, that of Alice on so many nodes, and the shop. stop ends all servers of the story.
+// open starts both countries and the shop. nodes is the number of nodes in the home registry. stop stops all of the story's
+// servers.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
 	defer func() {
 		if err != nil {
@@ -68,8 +69,8 @@ func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func
 	}, nil
 }
 
-// startCountries starts the registry of home on so many nodes, the first at the address listen, and that of abroad on
-// one. It sets $registry to the URL of the first node.
+// startCountries starts the home registry with the given number of nodes, and the foreign registry with one. The first home node
+// serves clients at listen, and $registry is set to its URL.
 func (s *servers) startCountries(ctx context.Context, listen string, nodes int) error {
 	free, err := freeAddresses(addressesOfNode * (nodes + 1))
 	if err != nil {
@@ -95,10 +96,10 @@ func (s *servers) startCountries(ctx context.Context, listen string, nodes int) 
 	if err := start(ctx, s.fleet.nodes...); err != nil {
 		return err
 	}
-	return s.awaitZone(ctx) // a node names another country only once it follows the zone
+	return s.awaitZone(ctx) // a node can refer to another country only after loading the root zone
 }
 
-// awaitZone waits until all nodes serve the newest zone.
+// awaitZone waits until all nodes serve the newest version of the root zone.
 func (s *servers) awaitZone(ctx context.Context) error {
 	newest, err := os.ReadFile(filepath.Join(s.sh.vars["zone"], federation.TimestampFile))
 	if err != nil {
@@ -114,11 +115,11 @@ func (s *servers) awaitZone(ctx context.Context) error {
 	return nil
 }
 
-// addressesOfNode counts the addresses at which a node answers: other nodes, clients and its operator.
+// addressesOfNode is the number of addresses that a node listens on: for peers, for clients, and the admin socket.
 const addressesOfNode = 3
 
-// initCountry writes the settings of a country's nodes, and its entry for the zone. The first node answers clients at
-// listen. It sets the variable code to the URLs of all nodes.
+// initCountry writes the config files of a country's nodes, and the country's root zone entry. The first node serves clients at
+// listen. It sets the shell variable named after the country code to the URLs of all nodes.
 func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
 	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost %s", code, withoutSocket)
 	if code == abroad {
@@ -137,7 +138,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 
 		n := s.newFollower(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
-		if len(free) > addressesOfNode { // the story asks who leads
+		if len(free) > addressesOfNode { // the story matches this name against the Raft leader's
 			n.name = name
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
@@ -176,19 +177,19 @@ func (s *servers) foundZone(ctx context.Context) error {
 		"zone publish --dir $zone --key $dir/online.pem $dir/first.json")
 }
 
-// newProcess describes a server that follows the zone, and has no operator's socket.
+// newProcess prepares a server process that follows the root zone, and has no admin socket.
 func (s *servers) newProcess(name string, args ...string) *process {
 	return s.newFollower(name, slices.Concat(args, []string{"--admin", "off"})...)
 }
 
-// newFollower describes a server that follows the zone.
+// newFollower prepares a server process that follows the root zone.
 func (s *servers) newFollower(name string, args ...string) *process {
 	return &process{name: name, ready: s.sh.path(name + ".ready"), log: s.sh.path(name + ".log"), env: s.env,
 		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
-// register makes and accredits an organisation, and sets the variable id to its identifier. It returns when others can
-// prove that.
+// register creates and accredits an organisation, and stores its DID in the shell variable named id. It returns once the registry
+// can prove the accreditation.
 func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently
 	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
@@ -207,10 +208,11 @@ func (s *servers) register(ctx context.Context, id, name, country, flags string)
 	return s.accredit(ctx, "org accredit --yes", s.sh.vars[id], country)
 }
 
-// withoutDomainCheck is the command for an organisation whose site does not run yet, so that org accredit could not check its domain.
+// withoutDomainCheck is the command that accredits an organisation whose website is not running yet. org accredit would fail
+// there, because it checks the domain.
 const withoutDomainCheck = "org status --status active"
 
-// accredit runs the operator's command, and returns when others can prove that the organisation is accredited.
+// accredit runs the given accreditation command as the operator, and waits until the registry can prove the accreditation.
 func (s *servers) accredit(ctx context.Context, command, id, country string) error {
 	at := " --registry $" + country + patiently
 	return s.sh.runAll(ctx,
@@ -244,7 +246,7 @@ func (s *servers) startVaults(ctx context.Context) error {
 	return nil
 }
 
-// localhost returns an address of 127.0.0.1 in the only form that a record may have.
+// localhost replaces 127.0.0.1 with localhost, the only form of a loopback address that a record may contain.
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
 // startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site,
@@ -279,7 +281,7 @@ func (s *servers) startShop(ctx context.Context) (stop func(), err error) {
 	}, nil
 }
 
-// serveOn answers on listener in this process, until stop is called.
+// serveOn serves h on listener in this process, until stop is called.
 func serveOn(listener net.Listener, h http.Handler) (stop func()) {
 	server := &http.Server{Handler: http.TimeoutHandler(h, patience, ""), ReadHeaderTimeout: patience}
 	ended := make(chan struct{})
@@ -294,7 +296,7 @@ func serveOn(listener net.Listener, h http.Handler) (stop func()) {
 }
 
 func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
-	// The second sign key is for the reader's own code, since many JWT libraries cannot sign with Ed25519.
+	// The second signing key is for the user's own code, because many JWT libraries cannot sign with Ed25519.
 	if err := s.sh.runAll(ctx, "key new --alg ES256 --out $dir/shop-p256.pem"); err != nil {
 		return nil, nil, err
 	}
@@ -333,10 +335,12 @@ func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, cl
 	}, nil
 }
 
-// walletURL has plain localhost, which every browser finds. So the passkeys of a trial stay apart from those of a real wallet.
+// walletURL returns the URL of the demo's wallet. It uses plain localhost, which every browser resolves, and which keeps the
+// demo's passkeys separate from those of a real wallet.
 func (s *servers) walletURL() string { return "http://" + localhost(s.sh.vars["wallet"]) + "/" }
 
-// startSites starts the wallet's host or a resolver for its explorer, unless they run.
+// startSites starts the named sites, unless they are already running: "wallet" is the wallet's host, and "explorer" is a
+// resolver.
 func (s *servers) startSites(ctx context.Context, names ...string) error {
 	commands := map[string][]string{
 		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.sh.vars["vault"]},
@@ -366,7 +370,8 @@ func (s *servers) startSites(ctx context.Context, names ...string) error {
 
 const attestorName = "Example Telecom"
 
-// startAttestor registers an attestor of all kinds, and starts it before a made-up login. It sets $telecom.
+// startAttestor registers an attestor for all kinds of identity link, and starts it with a fake OpenID Connect login. It sets
+// $telecom.
 func (s *servers) startAttestor(ctx context.Context) error {
 	issuer, err := ServeLogin(ctx, "localhost:0")
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// shell runs dcann commands that are written as lines for a shell. So what a story prints is what it runs.
+// shell runs dcann commands written as shell command lines, so that a story runs exactly the commands that it prints.
 type shell struct {
 	out   io.Writer
 	dcann Dcann
 	vars  map[string]string // the values of $name in commands
 }
 
-// Flags that the printed lines leave out. A reader gets their like from the environment.
+// These flags are omitted from the printed commands. A user would set their equivalents in environment variables.
 const (
 	patiently = " --timeout 2m --retry 2m"
 	inZone    = " --registry $xz --zone $zone --zone-root $root" + patiently
@@ -60,12 +60,12 @@ func (sh *shell) runAll(ctx context.Context, lines ...string) error {
 	return nil
 }
 
-// alice prints commands, and runs them with her wallet.
+// alice prints commands, and runs them with Alice's wallet.
 func (sh *shell) alice(ctx context.Context, lines ...string) error {
 	return sh.tell(ctx, asAlice, lines...)
 }
 
-// tell prints commands, and runs them with further flags.
+// tell prints commands, and runs them with the extra flags, which are not printed.
 func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error {
 	for _, line := range lines {
 		sh.print("$ dcann " + line)
@@ -76,7 +76,7 @@ func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error 
 	return nil
 }
 
-// expect is tell for one command. It also prints the output, which must contain want.
+// expect prints and runs one command like tell. It also prints the output, which must contain want.
 func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
 	sh.print("$ dcann " + line)
 	out, err := sh.run(ctx, line+flags)
@@ -91,7 +91,7 @@ func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
 	return nil
 }
 
-// expectError is tell for one command that must fail. It prints the error.
+// expectError prints and runs one command like tell. The command must fail with the error kind want, and the error is printed.
 func (sh *shell) expectError(ctx context.Context, flags, line string, want registry.Kind) error {
 	err := sh.tell(ctx, flags, line)
 	if !errors.Is(err, want) {

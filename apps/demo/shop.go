@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	shownFiles = 10  // of a visit
-	shownBytes = 200 // of a file
+	shownFiles = 10  // the most files shown per visit
+	shownBytes = 200 // the most bytes shown per file
 )
 
 const importHint = "Or import the sample orders: in your wallet, open My data, choose Import your data, and select " +
 	exportFile + ". The demo printed its path in your terminal. Then reload this page."
 
-// showPage gives a browser the example shop's own page, and curl the same in plain text.
+// showPage renders the example shop's page: as HTML for a browser, and as plain text for other clients such as curl.
 func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
 		p.Hint = importHint

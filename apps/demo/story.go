@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// story has the parties and the scenes of both stories. The scenes pass on their results in the shell's variables.
+// story holds the servers and the scenes of both stories. Scenes pass results to each other in the shell's variables.
 type story struct {
 	sh      *shell
 	servers *servers
@@ -21,10 +21,10 @@ type story struct {
 	faults   *faultScenes
 	uses     *useScenes
 
-	played int // steps
+	played int // the number of steps run so far
 }
 
-// newStory begins in a new directory under the data, where earlier stories may have theirs. It writes Alice's made-up orders.
+// newStory creates a story in a new subdirectory of o.Data, next to those of earlier runs. It also writes Alice's sample orders.
 func newStory(env Env, o Options) (*story, error) {
 	if err := os.MkdirAll(o.Data, 0o700); err != nil {
 		return nil, errtag.Usagef("--data: %w", err)
@@ -49,7 +49,7 @@ func newStory(env Env, o Options) (*story, error) {
 		return nil, err
 	}
 	servers := &servers{sh: sh, browser: browser, fleet: &fleet{Env: env}, env: env.Variables}
-	if o.Full { // the board changes the zone, and a passport leaves the country abroad
+	if o.Full { // the long story changes the root zone and moves a passport, so shorten both waits
 		servers.env = append(servers.env, "DCANN_ZONE_REFRESH=1s")
 		servers.policyAbroad = " --recovery-window 2s"
 	}
@@ -84,7 +84,7 @@ func (s *story) play(ctx context.Context, steps []step) error {
 	return nil
 }
 
-// firstSteps begin both stories.
+// firstSteps returns the steps with which both stories begin.
 func (s *story) firstSteps() []step {
 	return []step{
 		{"A provider registers its vault endpoint, and the registry operator accredits it.", s.passport.providerRegisters},

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// website serves the files in www, and forwards other requests to the reader's application. A request's redirect URI must be
-// on the accredited domain, whose port the demo holds.
+// website serves the files in www, and proxies other requests to the user's application. The proxy is needed because a grant
+// request's redirect URI must be on the accredited domain, and the demo itself listens on that domain's port.
 func website(www http.Dir, app *url.URL) http.Handler {
 	files := http.FileServer(www)
 
 	proxy := httputil.NewSingleHostReverseProxy(app)
-	proxy.Transport = &http.Transport{DisableKeepAlives: true} // the reader restarts the application often
+	proxy.Transport = &http.Transport{DisableKeepAlives: true} // the user may restart the application often
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) {
 		message := fmt.Sprintf("The demo's $www has no such file, and your application at %s does not respond.", app)
 		http.Error(w, message, http.StatusNotFound)

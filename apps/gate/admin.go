@@ -18,14 +18,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has the provider's administrative operations. A rejected operation returns a *grant.Error with a reason of
+// This file has the provider's administrative operations. A rejected operation returns a *grant.Error whose reason is defined in
 // package vault.
 //
-// A place is the folder of one strand (one part of a holder's data). A gate keeps its state as key-value rows in a store.
-// File contents are either blobs, which the gate stores itself, or at an upstream: an existing storage server behind the
-// gate.
+// A gate keeps its state as key-value rows in a store. File contents are either blobs, which the gate stores itself, or at an
+// upstream: an existing storage server behind the gate.
 
-// The arguments and results of these operations.
+// Argument and result types of the administrative operations.
 type (
 	PlaceInfo   = folders.Info
 	PlaceFilter = folders.Filter
@@ -34,17 +33,17 @@ type (
 	Orphan      = files.Orphan
 )
 
-// Customers returns the operations on customers and invitations.
+// Customers returns the API for managing customers and invitations.
 func (g *Gate) Customers() *Customers { return g.customers }
 
-// Places calls fn for each place, in the order of passports, and stops at the first error.
+// EachFolder calls fn for each folder that matches filter, ordered by passport, and stops at the first error.
 func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
 	return g.places.Each(ctx, filter, fn)
 }
 
-// AddPlace gives a passport the place with this id in a folder that the provider chooses, such as an account's folder in the
-// upstream. If folder is not a valid strand path, such as anna@example.org, the place gets a random path that is mapped to that
-// folder. It is idempotent. It fails unless the registry proves that the passport is active.
+// AddFolder assigns a folder of the provider's choice, such as an account's directory at the upstream, to a passport under the
+// given id. If folder is not a valid strand path, such as anna@example.org, the strand gets a random path that is mapped to it.
+// AddFolder is idempotent. It fails unless the registry proves that the passport is active.
 func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
 	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
 		return MappedPlace{}, err
@@ -70,16 +69,16 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 	return p, nil
 }
 
-// RemovePlace deletes the place at a path as its holder could. It revokes the place's grants, unless the holder has moved
-// away. If there are live grants and the passport cannot be proved, it changes nothing, and fails with
-// grant.CountryUnreachable. A holder whose last place is removed needs a new invitation.
+// RemoveFolder deletes the folder at path, as if its holder had done so. It revokes the folder's grants, unless the holder has
+// moved away. If there are live grants and no proof of the passport is available, it changes nothing, and fails with
+// grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 	return g.places.RemoveAt(ctx, path)
 }
 
-// UnassignPlace undoes AddPlace at a gate with an upstream. It ends grants as RemovePlace does, but leaves the folder untouched,
-// and the holder cannot undelete the place. The folder can be assigned again at once. It also undoes an AddPlace that a restore
-// has lost, and releases a folder that an erase has kept because its owner was in doubt.
+// UnassignFolder undoes AddFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
+// files untouched, and the holder cannot undelete the folder. The folder can be assigned again immediately. UnassignFolder also
+// undoes an assignment that was lost in a restore, and releases a folder that an erase kept because its owner was uncertain.
 func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
@@ -88,75 +87,77 @@ func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
 	return g.places.UnassignAt(ctx, path)
 }
 
-// Block blocks or unblocks a customer. A blocked passport gets no new place, file or grant, and nobody reads
-// under its grants. It can still read and delete its data, and revoke.
+// SetBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
+// the customer's grants. The customer can still read and delete data, and revoke grants.
 func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) error {
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
-// RemoveFile removes a file permanently, including its versions in the trash. route is the path of its place, "/" and its
-// name.
+// RemoveFile removes a file permanently, including its versions in the trash. route is the folder's path and the file's name,
+// joined by "/".
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
 
-// RotateSecret replaces the secret of access tokens, as after a leak of the store. It takes a second. When it returns, all gates
-// on the store refuse earlier tokens, and clients must get new ones.
+// RotateSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.
+// When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
 func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// Promote says that this gate's store, a restored or copied one, replaces the original for good. Until then, the gate's jobs
-// delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the
-// store. It is idempotent, and can take half a minute. It fails if the original still runs.
+// Promote declares that this gate's restored or copied store permanently replaces the original. Until then, background jobs
+// delete nothing at an upstream or in shared blob storage such as a bucket, and Checks warns. One call covers all gates that
+// share the store. Promote is idempotent, and can take half a minute. It fails if the original gate is still running.
 func (g *Gate) Promote(ctx context.Context) error { return g.ownership.Promote(ctx) }
 
-// Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums
-// that files and grants of earlier releases lack. A gate does the same slowly: see Config.ScrubEvery.
+// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
+// and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
+// Config.ScrubEvery.
 func (g *Gate) Scrub(ctx context.Context) error {
 	return damage.NewScrub(g.damages).All(ctx)
 }
 
-// DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
+// DamagedFiles calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
+// error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
 	return g.damages.Each(ctx, func(_ damage.Version, f damage.File) error { return fn(f) })
 }
 
-// DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
+// DamagedCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
 func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 
-// Orphans returns the blobs or upstream folders of a passport that no row refers to, or all of them if passport is empty. It
-// lists all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
+// Orphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
+// passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.Of(ctx, passport)
 }
 
-// HasPlaces reports whether a gate's store has at least one place. It changes nothing.
+// HasFolders reports whether a gate's store contains at least one folder. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	return rows.NewStore(r).HasRows(ctx, rows.PrefixPlace)
 }
 
-// Sweep does the maintenance that is due, such as purging expired files from the trash, now and at full speed. A gate does
-// the same in the background. A job that fails is retried ten minutes later.
+// Sweep runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate also runs
+// it in the background. A failed job is retried ten minutes later.
 func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
 
-// Backlog returns how far the background work of all gates on the store is.
+// Backlog returns the progress of background work, across all gates that share the store.
 func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklog(ctx, g.store) }
 
-// Backup writes a consistent snapshot of all places, grants and receipts, while the gate serves. If withFiles is set and the
-// gate has no upstream, it includes the content of all files. A backup contains personal data, but no secret of the gate. A
-// damaged file does not stop a backup: Restored.Damaged counts such files.
+// Backup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set and
+// the gate has no upstream, it includes the content of all files. A backup contains personal data, but none of the gate's
+// secrets. A damaged file does not stop a backup: Restored.Damaged counts such files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow rows.Gate
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
-	} else if storeRow.StoreID() != g.guard.StoreID() { // not the store that the gate started with
+	} else if storeRow.StoreID() != g.guard.StoreID() { // the store has been replaced since the gate started
 		return rollback.ErrStoreReplaced
 	}
 
 	// Include the latest traffic counts if possible. A backup must work even if the store is full.
 	_ = g.meter.Save(ctx)
 
-	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
+	// A backup must also work if the journal's disk has failed. A restore then uses the journal offset in the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
-	// 0 would say that the store has no customer data, so rollback.UnknownTime (1) is the minimum.
+	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownTime (1).
 	lastWrite := max(g.guard.LastWrite(), rollback.UnknownTime)
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
@@ -164,8 +165,9 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	return backup.Write(ctx, w, g.damages, header, g.backupTempDirs())
 }
 
-// backupTempDirs returns the directories for a backup's temporary file, the best first. "" is the system's, which is read-only in
-// many containers. It still counts, because a backup must work when the gate's own disk is full or has failed.
+// backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. "" is the system's
+// temporary directory. It is read-only in many containers, but is always included, because a backup must work when the gate's own
+// disk is full or has failed.
 func (g *Gate) backupTempDirs() []string {
 	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
 		return []string{"", g.config.TempDir}

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
+// assemble builds the gate's components in dependency order.
 func (g *Gate) assemble() {
 	g.assembleAccess()
 	g.assembleFiles()
@@ -32,7 +32,7 @@ func (g *Gate) assemble() {
 	g.assembleRouter()
 }
 
-// assembleAccess builds the parts that decide who may do what.
+// assembleAccess builds the components for authentication and authorization.
 func (g *Gate) assembleAccess() {
 	c := g.config
 	s := g.store
@@ -54,7 +54,7 @@ func (g *Gate) assembleAccess() {
 	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
 }
 
-// assembleFiles builds the parts that store, check and delete files.
+// assembleFiles builds the components that store, check and delete files.
 func (g *Gate) assembleFiles() {
 	c := g.config
 	s := g.store
@@ -77,7 +77,7 @@ func (g *Gate) assembleFiles() {
 		Limits: files.AppendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
 }
 
-// assembleCustomers builds the parts that manage customers and their places, and the routine work on them.
+// assembleCustomers builds the components that manage customers and their folders, and the maintenance jobs.
 func (g *Gate) assembleCustomers() {
 	c := g.config
 	s := g.store
@@ -134,7 +134,7 @@ func (g *Gate) assembleRouter() {
 	g.handler = requestlog.Handler(http.HandlerFunc(routes.serve), c.Log)
 }
 
-// features returns what the gate always lists in its metadata.
+// features returns the optional features that the gate advertises in its metadata.
 func (g *Gate) features() []vault.Feature {
 	all := []vault.Feature{vault.FeatureJournal, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews, vault.FeatureRewind,
 		vault.FeatureShapes, vault.FeatureSubscribe}

@@ -44,7 +44,8 @@ func TestAddPlaceNeedsActivePassport(t *testing.T) {
 	})
 }
 
-// The provider gives Bob's folder to Alice, who shares it. The undo must leave nothing that leads from Alice to that folder.
+// The provider mistakenly assigns Bob's folder to Alice, who shares it. After UnassignFolder, neither Alice, her grant nor her
+// erasure may affect that folder.
 func TestUnassignedFolderOutlivesTheWrongPassport(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {

@@ -19,28 +19,29 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.ownership.KeepPruning(ctx) })
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
-		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
+		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
 		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
 		g.stopped.Go(func() { g.upstream.ServeTrial(ctx) })
 	}
 
-	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
+	// Detect a store that has lost commits: record this gate's commits in the marker file, and compare the store with them each
+	// second.
 	g.stopped.Go(func() { g.guard.KeepSavingMarker(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
-			_, _ = g.guard.Check(ctx) // Ready reports a failure
+			_, _ = g.guard.Check(ctx) // Gate.Checks reports failures
 			return nil
 		})
 	})
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.Watch(ctx)
-			_ = g.secrets.Share(ctx) // Ready reports a store that fails
+			_ = g.secrets.Share(ctx) // Gate.Checks reports a failing store
 			return nil
 		})
 	})
 
-	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
+	// Refresh the count of damaged files, and run the integrity check, which slowly reads and verifies all files.
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
 	g.stopped.Go(func() {
 		if timeutil.Sleep(ctx, damage.ScrubDelay) {
@@ -49,7 +50,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 }
 
-// startMaintenance gives each kind of maintenance its own goroutine, so that none waits for another.
+// startMaintenance runs each kind of maintenance in its own goroutine, so that they do not block each other.
 func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunJobs) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropAssertions) })
@@ -66,7 +67,7 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 	}
 }
 
-// startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
+// startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
 	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.CountMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.CountAll) })

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
-// Backlog says how far the background work on a gate's store is.
+// Backlog describes the progress of background work on a gate's store.
 type Backlog struct {
-	Erasures int // erased customers whose remains are still searched for
+	Erasures int // erased customers whose leftover data is still being searched for
 	Passes   []PassProgress
 }
 
-// PassProgress describes the current or last run of a pass: background work that walks a whole store.
+// PassProgress describes the current or last run of a pass, which is a background scan of the whole store.
 type PassProgress struct {
 	Name    string
 	Running bool
@@ -24,7 +24,7 @@ type PassProgress struct {
 	Items   int64 // the rows or files that the run has visited
 }
 
-// lateErasure is how long an erasure may wait before the gate warns.
+// lateErasure is how long an erasure may stay unfinished before the gate warns.
 const lateErasure = 7 * day
 
 func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
@@ -54,9 +54,9 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	return b, err
 }
 
-// backlogWarnings returns the lines for Gate.Checks about work that is late.
+// backlogWarnings returns warnings about overdue background work, for Gate.Checks.
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
-	_ = s.View(ctx, func(t *rows.Txn) error { // Checks has checked the store
+	_ = s.View(ctx, func(t *rows.Txn) error { // Checks reports store errors itself
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
 			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {

@@ -7,9 +7,10 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// History identifies the timeline of the gate's store, so that its backups displace no others. Gates on one store have the same
-// timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a gate that may run on a copy of the
-// database, and it keeps that timeline when it is promoted. The first call at such a gate takes up to three seconds.
+// Timeline returns the ID of the store's timeline, so that retention never deletes one timeline's backups in favour of another's.
+// Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a
+// gate that may be running on a copy of the database, and it keeps that timeline when it is promoted. The first call at such a
+// gate takes up to three seconds.
 func (g *Gate) History(ctx context.Context) (string, error) {
 	branch, err := g.ownership.Branch(ctx)
 	if err != nil {
@@ -27,6 +28,6 @@ func (g *Gate) History(ctx context.Context) (string, error) {
 	return id, nil
 }
 
-// FlushJournal appends the entries that the store has and the journal may lack, as after a failed write. Call it before you copy
-// the journal: after an error, the copy may lack revocations that the gate has acknowledged.
+// FlushJournal appends to the revocation journal any entries that may exist only in the store, for example after a failed write.
+// Call it before copying the journal. If it fails, the copy may lack revocations that the gate has acknowledged.
 func (g *Gate) FlushJournal(ctx context.Context) error { return g.maintenance.FlushJournal(ctx) }

@@ -16,12 +16,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// backupScene is a scene with a backup. One grant was revoked after it, and one more was given and revoked.
+// backupScene is a scene with a backup. After the backup, one existing grant was revoked, and another grant was deposited and
+// revoked.
 type backupScene struct {
 	*scene
 	backup, revocations  []byte
 	live, revoked, later *grant.Grant
-	receipts             []*grant.Receipt // before the restore
+	receipts             []*grant.Receipt // the holder's receipts before the restore
 }
 
 func (s *backupScene) listReceipts() (all []*grant.Receipt) {
@@ -31,7 +32,7 @@ func (s *backupScene) listReceipts() (all []*grant.Receipt) {
 	return all
 }
 
-// newBackupScene leaves the gate stopped, with empty stores to restore into.
+// newBackupScene returns a backupScene whose gate is stopped, with empty stores to restore into.
 func newBackupScene(t *testing.T) *backupScene {
 	file := filepath.Join(t.TempDir(), "revocations")
 	s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = file })}
@@ -62,7 +63,7 @@ func newBackupScene(t *testing.T) *backupScene {
 	return s
 }
 
-// restore restores a backup with the texts of some journals. If that succeeds, it starts the gate.
+// restore restores a backup, and replays the journals whose contents are in revocations. If that succeeds, it starts the gate.
 func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restored, error) {
 	var files []io.Reader
 	for _, text := range revocations {
@@ -94,7 +95,8 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 		s.equal("receipts", s.events(s.holder()), "granted granted restored revoked")
 		s.noError(s.read(s.shopSession(s.live)))
 
-		// The new receipts, which follow the two from the backup, fit those that the holder got before the restore.
+		// The receipts written since the restore (all but the first two) must chain with those that the holder received before
+		// it.
 		chains := grant.Chains{}
 		for _, r := range append(s.receipts, s.listReceipts()[2:]...) {
 			s.noError(chains.Add(r))
@@ -116,7 +118,7 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 	})
 }
 
-// Without its own journal, a restored gate cannot know what was revoked, so it pauses both grants of the backup.
+// Without its own journal, a restored gate cannot know what was revoked, so it pauses both grants in the backup.
 func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
@@ -160,8 +162,8 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 			},
 			// The journal has the unknown format 2.
 			{backup: string(s.backup), revocations: "dcann-revocations 2 x\n", wantText: "newer release"},
-			// An entry of the unknown kind "later" is damage if its checksum is wrong, and from a newer release if it is
-			// right.
+			// The entry kind "later" is unknown. With a wrong checksum it is reported as damage, and with a correct one as coming
+			// from a newer release.
 			{
 				backup:      string(s.backup),
 				revocations: "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n",
@@ -198,7 +200,7 @@ func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
 	})
 }
 
-// A backup uses the first directory that takes its temporary file, and leaves nothing there.
+// A backup uses the first directory in which it can create its temporary file, and leaves nothing behind.
 func TestBackupChoosesTemporaryDirectory(t *testing.T) {
 	for _, c := range []struct {
 		name              string
@@ -221,7 +223,7 @@ func TestBackupChoosesTemporaryDirectory(t *testing.T) {
 				full.Store(c.dataFull)
 				t.Setenv("TMPDIR", c.variable)
 
-				// Creating a file changes the time of its directory.
+				// Detect the use of a directory by its modification time, which changes when a file is created in it.
 				before := time.Unix(1, 0)
 				s.noError(os.Chtimes(own, before, before))
 				s.noError(s.vault.Gate.Backup(t.Context(), io.Discard, true))

@@ -49,7 +49,7 @@ func benchSize(full, tiny int) int {
 	return full
 }
 
-// rate runs do(0) to do(n-1) from all clients, and returns how many it does in a second.
+// rate runs do(0) to do(n-1), spread over the concurrent clients, and returns the calls per second.
 func rate(n int, do func(i int)) float64 {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -65,7 +65,7 @@ func rate(n int, do func(i int)) float64 {
 	return float64(n) / time.Since(began).Seconds()
 }
 
-// compare measures both in turn, after a round that does not count. It reports the medians.
+// compare measures ours and reference alternately, after one warm-up round, and reports the medians.
 func compare(b *testing.B, ours, reference func(round int) float64) {
 	var rates, references, ratios []float64
 	for round := range rounds + 1 {
@@ -109,7 +109,7 @@ func serve(b *testing.B, h http.Handler) string {
 	return server.URL
 }
 
-// plainFiles is Go's file server. It answers each path with one file of this size.
+// plainFiles starts Go's file server, which serves one file of the given size at every path. It returns the server's URL.
 func plainFiles(b *testing.B, size int) string {
 	dir := b.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "f.json"), make([]byte, size), 0o600); err != nil {
@@ -159,10 +159,10 @@ func BenchmarkRead(b *testing.B) {
 // unlimited lifts the quotas on grants.
 func unlimited(c *gate.Config) { c.Limits.Grants, c.Limits.Deposits = 1<<40, 1<<40 }
 
-// reader is a token with the address of the file that it reads.
+// reader is an access token and the URL of the file that it can read.
 type reader struct{ address, token string }
 
-// readers deposits n grants of 100 passports to 10 companies, and gets a token for each.
+// readers deposits n grants, spread over 100 passports and 10 companies, and gets a token for each.
 func (s *scene) readers(n int) []reader {
 	type holder struct {
 		gatetest.Passport
@@ -185,7 +185,7 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.LimitLoopback = true
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
-	s.vault.Gate = s.vault.Sibling() // it does not ask the registry at each deposit
+	s.vault.Gate = s.vault.Sibling() // the new lookup limit avoids a registry query per deposit
 	s.vault.Serve(s.vault.Gate)
 	all := make([]reader, n)
 	at := s.vault.Client()
@@ -215,7 +215,7 @@ func BenchmarkFirstRead(b *testing.B) {
 	compare(b, firstReads, plainReads)
 }
 
-// BenchmarkToken counts the processor time of the handler and of its store. Requests are made beforehand.
+// BenchmarkToken measures the CPU time of the token handler and its store. The requests are built beforehand.
 func BenchmarkToken(b *testing.B) {
 	n := benchSize(3000, 200)
 	s := sceneIn(gatetest.New(b), nil)
@@ -248,8 +248,8 @@ func BenchmarkToken(b *testing.B) {
 	}, func(int) float64 { return perProcessorSecond(func(int) { ed25519.Verify(public, message, signature) }) })
 }
 
-// BenchmarkMillionGrants reads under grants that lie all over a store of a million, against a store of a
-// thousand. A thousand grants of each are deposited; the rest are copies of their rows under other names.
+// BenchmarkMillionGrants compares reads under random grants in a store of a million grants with those in a store of a thousand.
+// In each store, a thousand grants are really deposited. The rest are copies of their rows under other names.
 func BenchmarkMillionGrants(b *testing.B) {
 	file := filepath.Join(b.TempDir(), "rows")
 	rows := must(boltdb.Open(file))
@@ -305,7 +305,7 @@ func (zeros) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// BenchmarkLargeFile reports the most anonymous memory of the process while 2 GB go in and come out.
+// BenchmarkLargeFile reports the process's peak anonymous memory while a 2 GB file is uploaded and downloaded.
 func BenchmarkLargeFile(b *testing.B) {
 	size := int64(benchSize(2_000_000_000, 2_000_000))
 	s := sceneIn(gatetest.New(b), nil)
@@ -341,7 +341,7 @@ func anonymousMiB(b *testing.B) float64 {
 	return kB / 1024
 }
 
-// processorTime returns utime plus stime of /proc/self/stat, which count ticks of 10 ms.
+// processorTime returns the process's CPU time: utime plus stime from /proc/self/stat, which are in ticks of 10 ms.
 func processorTime(b *testing.B) time.Duration {
 	var user, system time.Duration
 	_, after, _ := bytes.Cut(procFile(b, "stat"), []byte(") "))

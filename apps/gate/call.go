@@ -26,7 +26,7 @@ type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	from   limit.Source   // the client's address, for rate limits
-	issuer lookups.Issuer // the gate's URL that the request addresses
+	issuer lookups.Issuer // the gate's base URL that the request was sent to
 	route  string         // the route's name in metrics
 	status int            // 0 until the response header is written
 
@@ -36,8 +36,8 @@ type call struct {
 	upload *uploads.Upload // may be nil
 }
 
-// commonHeaders are set on every response. A gate has no cookies, so pages of any origin may call it. Stored files are
-// untrusted content, so a browser must not run them with the gate's origin.
+// commonHeaders are set on every response. A gate uses no cookies, so pages of any origin may call it. Stored files are untrusted
+// content, so a browser must not run them with the gate's origin.
 var commonHeaders = http.Header{
 	"Access-Control-Allow-Origin":   {"*"},
 	"Access-Control-Expose-Headers": {"*"},
@@ -93,7 +93,7 @@ func (c *call) writeBody(status int, mediaType string, text []byte) error {
 	c.w.Header().Set("Content-Type", mediaType)
 	c.w.Header().Set("Content-Length", strconv.Itoa(len(text)))
 	_ = c.writeStatus(status)
-	_, _ = c.w.Write(text) // if the client has gone, nothing is left to do
+	_, _ = c.w.Write(text) // a write error means that the client has disconnected
 	return nil
 }
 
@@ -132,7 +132,7 @@ func (c *call) challenge(reason grant.Reason) string {
 	notAboutScope := []grant.Reason{vault.Quota, vault.Blocked, vault.InvitationNeeded, vault.BadSignature}
 
 	switch {
-	case c.route == "token" && strings.EqualFold(scheme, "Basic"): // RFC 6749, section 5.2, wants the client's scheme
+	case c.route == "token" && strings.EqualFold(scheme, "Basic"): // RFC 6749, section 5.2, requires the scheme that the client used
 		return `Basic realm="dcann"`
 	case c.route == "token" || !strings.EqualFold(scheme, "Bearer"):
 		return bearer

@@ -14,16 +14,16 @@ import (
 	"github.com/dcann/dcann/internal/readiness"
 )
 
-// A gate keeps its data in a database, and its files possibly in a bucket or at an upstream (a storage server behind the
-// gate). Each of these servers is checked at most once per checkEvery, because a bucket charges for requests.
+// Health checks of the gate's database, bucket and upstream run at most once per checkEvery, because a bucket charges for
+// requests.
 const (
 	checkEvery   = 10 * time.Second
 	checkTimeout = 5 * time.Second
 )
 
-// Checks runs the gate's checks, which do I/O. They fail if the gate cannot answer any request, or cannot store a revocation,
-// and the list then ends early. With warnings holders can still revoke, so the gate should stay in service.
-// The texts are for the operator: they can name internal addresses.
+// Checks runs the gate's readiness checks, which do I/O. A check fails if the gate cannot serve requests at all, or cannot store
+// a revocation, and the remaining checks are then skipped. If there are only warnings, holders can still revoke, so the gate
+// should stay in service. The messages are meant for the operator, and can contain internal addresses.
 func (g *Gate) Checks(ctx context.Context) readiness.List {
 	journalWarnings, err := g.guard.Check(ctx)
 	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.Held()))}

@@ -18,17 +18,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// claimScene has a gate in front of an upstream with an existing folder, and Carol, who is no customer yet. The upstream hides
-// one file of that folder, so a move leaves it behind.
+// claimScene has a gate in front of an upstream with an existing folder, and Carol, who is not yet a customer. The upstream omits
+// one of the folder's files from listings, so a move leaves that file behind.
 type claimScene struct {
 	*backupScene
 	server *contractServer
 	folder string
 	carol  gatetest.Passport
-	saved  bytes.Buffer // a backup
+	saved  bytes.Buffer // the last backup made by backUp
 }
 
-// withEachFolder runs a test with a folder whose name is a valid path, and with one whose name is not.
+// withEachFolder runs a test twice: with a folder name that is a valid strand path, and with one that is not.
 func withEachFolder(t *testing.T, test func(*claimScene)) {
 	for _, folder := range []string{"accounts/4711", "carol@example.org"} {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
@@ -70,7 +70,7 @@ func (s *claimScene) journalText() string {
 	return string(must(os.ReadFile(s.vault.Config.Revocations)))
 }
 
-// restoreWith restores the backup on a new machine.
+// restoreWith restores the backup as if on a new machine, replays the given journals, and promotes the gate.
 func (s *claimScene) restoreWith(journals ...string) {
 	s.noError(s.vault.Gate.Close())
 	s.Pass(time.Minute)
@@ -83,7 +83,7 @@ func (s *claimScene) restoreWith(journals ...string) {
 	s.Refresh()
 }
 
-// wantReserved expects that nobody else gets the folder, its parent or a subfolder.
+// wantReserved expects that the folder, its parent and a subfolder cannot be assigned to another passport.
 func (s *claimScene) wantReserved() {
 	s.Helper()
 	parent, _, _ := strings.Cut(s.folder, "/")
@@ -122,7 +122,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 
 				s.equal("the customer is known", must(s.vault.Gate.Customers().Erase(s.Context(), s.carol.ID)), true)
 				s.equal("files", s.filesLeft(), 0)
-				s.equal("files in created folders", s.server.count("/s/"), 1) // Alice's
+				s.equal("files in created folders", s.server.count("/s/"), 1) // only Alice's file remains
 				s.equal("the neighbour's files", s.server.count("/accounts/1/"), 1)
 
 				// The erasure has released the folder, whichever journal is replayed first.
@@ -223,7 +223,8 @@ func TestEraseReportsLostFolderThatItCannotFind(t *testing.T) {
 	})
 }
 
-// The folder was taken from Carol after the backup, which only the journal knows.
+// Carol's folder is unassigned after the backup, and only the journal records that. Without the journal, erasing Carol must not
+// delete the folder.
 func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
@@ -255,7 +256,7 @@ func TestEraseAfterRestoreWithoutJournalDeletesFoldersOfKnownOwner(t *testing.T)
 
 		s.noError(s.assign(s.carol, s.folder))
 		s.noError(s.erase(s.carol.ID))
-		s.noError(s.erase(s.alice.ID)) // the gate has created her folder
+		s.noError(s.erase(s.alice.ID)) // Alice's folder was created by the gate, not assigned
 		s.equal("files of others", s.server.count("/"), 1)
 	})
 }
@@ -273,7 +274,7 @@ func TestEraseDeletesDoubtedFolderAfterPlaceAdd(t *testing.T) {
 	})
 }
 
-// The restore brings Carol's deleted place back into the trash, although its folder has a new owner by now.
+// The restore brings Carol's deleted folder back into the trash, although the upstream folder has since been assigned to Alice.
 func TestRevivedPlaceDoesNotReachItsFoldersNextOwner(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
@@ -283,7 +284,7 @@ func TestRevivedPlaceDoesNotReachItsFoldersNextOwner(t *testing.T) {
 		s.noError(s.assign(s.alice, s.folder))
 		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
 
-		// The journal has no entry if the place's time in the trash has merely expired.
+		// Drop the purge entry, because the journal has none if a folder simply expired from the trash.
 		s.restoreWith(regexp.MustCompile(`(?m)^purge .*`).ReplaceAllString(s.journalText(), ""))
 		carol := s.carol.At(s.vault)
 		deleted := must(carol.Deleted(s.Context()))[0]

@@ -51,7 +51,7 @@ func TestClockAheadDestroysNothing(t *testing.T) {
 		reader := s.shopSession(live)
 		must(reader.Token(ctx))
 
-		// One gate sees the jump, and another starts during it, without any proof.
+		// The clock jumps a year ahead. One gate runs through the jump, and another starts during it, with no cached proofs.
 		s.offset.Store(int64(year))
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.noError(s.vault.Sibling().Sweep(ctx))
@@ -65,7 +65,7 @@ func TestClockAheadDestroysNothing(t *testing.T) {
 		s.equal("path of the unused place", must(s.holder().Place(ctx, "unused", "")).Path, unused.Path)
 		must(s.Passport().At(s.vault).Place(ctx, "new", code))
 
-		// Once the registry confirms the time, everything ends.
+		// Once the registry confirms that a year has passed, the trash and the receipts expire.
 		s.Pass(year)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.equal("versions in the trash after a real year", len(s.trash()), 0)
@@ -86,7 +86,7 @@ func TestClockBehindDoesNotShortenTrash(t *testing.T) {
 	})
 }
 
-// Each month gets its peak of stored bytes from a pass, which a wrong clock must neither repeat nor put off.
+// A background scan records each month's peak of stored bytes. A wrong clock must neither repeat that scan nor postpone it.
 func TestWrongClockChangesNoBill(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		const month = 31 * 24 * time.Hour

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Config has the settings of a Gate. Provider, Key, Trust, Rows, Revocations, and Blobs or Upstream are required.
-// The zero value of any other field means its default.
+// Config configures a Gate. Provider, Key, Trust, Rows, Revocations, and either Blobs or Upstream are required. Other fields take
+// their default if they are zero.
 type Config struct {
 	Settings
 
@@ -34,18 +34,18 @@ type Config struct {
 	// (its OAuth issuer).
 	Provider registry.ID
 
-	// Key signs receipts, and acceptances (statements that the vault stores a strand). The provider's record must list it as
-	// a sign key, under KeyID if that is not empty.
+	// Key signs receipts, and acceptances (statements that the vault stores a strand). The provider's record must list it as a
+	// signing key, under KeyID if that is not empty.
 	Key   jws.Signer
 	KeyID string
 
-	// ReloadKey returns the key that is to replace Key, and may be nil. The gate changes to that key once the provider's record
-	// lists it, under KeyID if that is not empty. It is called for each request, so it must be quick.
+	// ReloadKey returns the key that will replace Key. The gate switches to the new key once the provider's record lists it,
+	// under KeyID if that is not empty. ReloadKey may be nil. It is called for each request, so it must be fast.
 	ReloadKey func() jws.Signer
 
-	// Trust and Resolver configure the resolver with which the gate gets proved records from the registries. The gate
-	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. Without
-	// Resolver.Timeout, a node may be silent for 3 s (10 s if it is slow), and take resolver.GenerousTimeout in all.
+	// Trust and Resolver configure the resolver with which the gate fetches verified records from the registries. The gate
+	// overwrites Resolver.MaxStale and Resolver.Backoff, and uses Resolver.Now as its own clock. If Resolver.Timeout is zero, a
+	// request to a node may stall for 3 s (10 s if the node is slow), and take resolver.GenerousTimeout in total.
 	Trust    resolver.Trust
 	Resolver resolver.Options
 
@@ -55,35 +55,37 @@ type Config struct {
 	Blobs    storage.Blobs
 	Upstream *upstream.Vault
 
-	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
-	// disk than Rows, and give each gate its own: New refuses a journal that another gate has open. The gate also
-	// writes two small files, with ".seen" and ".lock" after that name.
+	// Revocations is the path of the gate's revocation journal, which records each revocation, deletion and block. Put it on a
+	// different disk from Rows, and give each gate its own: New rejects a journal that another gate has open. The gate also
+	// writes two small files at the same path, with the suffixes ".seen" and ".lock".
 	Revocations string
 
-	// TempDir is where the replay of a long journal keeps a temporary file, of about the journal's size. A backup keeps its list
-	// of files there too, unless the variable TMPDIR is set. Default: os.TempDir.
+	// TempDir holds the temporary file that is used to replay a long journal, and is about as large as the journal. A backup
+	// writes its file list there too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once although it lacks data from before this time: see ErrWrongStore. It deletes
-	// nothing. It must not be in the future, and has no effect after a day.
+	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrWrongStore. It deletes
+	// nothing. The time must not be in the future, and has no effect once it is a day old.
 	AcceptLoss time.Time
 
-	// LostParts says which losses AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, one loss is covered.
+	// LostParts lists the losses that AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, AcceptLoss applies
+	// only if exactly one part is lost.
 	LostParts []string
 
-	// SoleJournal says that no other gate uses Rows. A missing journal is then a loss, if a gate has run on the store.
+	// SoleJournal declares that no other gate shares Rows. If a gate has run on the store before, a missing journal is then
+	// treated as data loss.
 	SoleJournal bool
 
-	// SignOfPast is called if the store is new and the gate sees no sign of an earlier one. It returns a sentence with other
-	// evidence of that, or "". It may be nil.
+	// FindEarlierStore is called if the store is new and the gate itself finds no trace of an earlier store. It returns a
+	// sentence that describes other evidence of an earlier store, or "". It may be nil.
 	SignOfPast func(context.Context) string
 
 	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only
 	// https and public addresses. If provider and company are in test countries, http://localhost:PORT is always allowed.
 	NoticeTransport http.RoundTripper
 
-	// HasRoom reports whether uploads may go on. Use it to keep disk space free for receipts and revocations.
-	// Default: always.
+	// HasRoom reports whether there is enough disk space to accept uploads. Use it to keep space free for receipts and
+	// revocations. Default: always true.
 	HasRoom func() bool
 
 	// TrustedProxies are the networks whose X-Forwarded-For header is trusted. LimitLoopback applies the per-address rate
@@ -91,11 +93,11 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool
 
-	// Log gets the gate's own failures. It never gets a token, a disclosure or a passport. Default: none.
+	// Log receives the gate's own failures. Tokens, disclosures and passport IDs are never logged. Default: no logging.
 	Log *slog.Logger
 
-	// OnAnswer is called after each request, for metrics. route is one of metadata, token, places, holder,
-	// grants, receipts, news, deleted, data and other. reason is empty for a success. It must not block.
+	// OnResponse is called after each request, for metrics. route is one of metadata, token, places, holder, grants, receipts,
+	// news, deleted, data and other. reason is empty on success. OnResponse must not block.
 	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
@@ -103,26 +105,27 @@ type Config struct {
 type Settings struct {
 	Limits
 
-	// Outage is the maximum age of a proof under which a grant still allows reading, while a country's registry is
-	// unreachable. The maximum is well below tokens.KeepKeys, so that whatever can be read can be revoked.
+	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
+	// last proof. Its upper bound is well below tokens.KeepKeys, so that a holder can always revoke a grant that still allows
+	// reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
-	// Invitations lets only passports with an invitation become customers.
+	// Invitations requires new customers to have an invitation.
 	Invitations bool `help:"require a code from dcann gate invite for new customers"`
 
-	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is
-	// "free", or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
+	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is "free",
+	// or an amount such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate does not collect payments.
 	Price string `help:"the price that wallets show, such as free, \"2.50 EUR/month\" or \"20 EUR/year\""`
 	Terms string `help:"https URL of your terms for customers, which wallets link to"`
 
-	// KeepGrants is how long after its expiry a grant is kept, with its receipts.
+	// KeepGrants is how long a grant and its receipts are kept after the grant expires.
 	KeepGrants time.Duration `min:"24h" never:"0s" help:"delete a grant and its receipts this long after it expires, such as 8760h for a year (default never: keep them permanently)"`
 
-	// ScrubEvery is how often the gate reads and checks all files. It sets its pace by their number and size.
+	// ScrubEvery is how often the integrity check reads and verifies all files. The check paces itself by their number and size.
 	ScrubEvery time.Duration `flag:"scrub-files-every" default:"7d" min:"24h" help:"how often the integrity check reads all files: at least 24h"`
 
-	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
-	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
+	// ReadOnly is set while the provider copies the store with Migrate. The gate then accepts only writes that are recorded in
+	// the revocation journal, so that they can be replayed on the copy. Holders can read and revoke. A company's read is rejected
 	// if it needs a new receipt.
 	ReadOnly bool `help:"reject writes during a migration to another store; holders can still read and revoke"`
 
@@ -130,11 +133,11 @@ type Settings struct {
 	NoNotices bool `help:"do not notify companies: they must poll for revocations and changes"`
 }
 
-// Limits bound what one passport, one grant or one IP address may use. A place is the folder of one strand of a holder's
-// data, and to deposit a grant is to upload it to the gate. A field that is 0 has its default.
+// Limits bound what one passport, one grant or one IP address may use. Places counts folders, and Deposits counts grants uploaded
+// to the gate. A zero field takes its default.
 type Limits struct {
-	// Per passport. Live data and the trash together may be twice as much. With an upstream, the gate does not enforce Files
-	// and Bytes.
+	// Limits per passport. Live data and the trash together may use twice these amounts. With an upstream, the gate does not
+	// enforce Files and Bytes.
 	Places int64 `flag:"max-places" default:"64" min:"1" help:"maximum folders (places) per passport"`
 	Files  int64 `flag:"max-files" default:"100000" min:"1" help:"maximum files per passport"`
 	Bytes  int64 `flag:"max-bytes" default:"10GiB" min:"1B" setting:"size" help:"storage quota per passport, in bytes or as 512MiB"`
@@ -143,7 +146,7 @@ type Limits struct {
 	Deposits  int64 `flag:"max-deposits" default:"2000" min:"1" help:"maximum new grants per passport per day"`
 	FileBytes int64 `flag:"max-file-bytes" default:"4GiB" min:"1B" setting:"size" help:"maximum file size"`
 
-	// Per grant, over its lifetime.
+	// Limits per grant, over its lifetime.
 	AppendFiles int64 `flag:"max-append-files" default:"1000" min:"1" help:"maximum files that a company can append per grant"`
 	AppendBytes int64 `flag:"max-append-bytes" default:"100MiB" min:"1B" setting:"size" help:"maximum bytes that a company can append per grant"`
 
@@ -207,7 +210,8 @@ var (
 	termsForm = regexp.MustCompile(`^(https://[a-z0-9][a-z0-9.:-]*([/?#][!#-;=?-\[\]-~]{0,255})?)?$`)
 )
 
-// Validate applies no defaults, so it refuses a limit of 0, which means "none" or "no limit" to people.
+// Validate checks the settings without applying defaults. It therefore rejects a limit of 0, which an operator could mean as
+// either "none" or "no limit".
 func (s Settings) Validate() error {
 	largest := max(s.Places, s.Files, s.Bytes, s.Grants, s.Deposits, s.FileBytes, s.AppendFiles, s.AppendBytes)
 	switch {

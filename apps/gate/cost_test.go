@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 )
 
-// This test pins the cost of a read of 1 KB under a grant that has its receipt. If a count falls, lower its budget.
+// This test pins the cost of a 1 KB read under a grant whose receipt is already stored. If a count falls, lower its budget.
 // Allocations are counted for the whole process, so the test is not parallel. The race detector adds allocations of its own.
 func TestCostOfSmallRead(t *testing.T) {
 	gatetest.SerialBubble(t, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestCostOfSmallRead(t *testing.T) {
 		s.atMost("updates", rows.updates.Load(), 0)
 		s.atMost("requests to the registry", int64(registryRequests()-before), 0)
 
-		// The cheapest read leaves out the refilling of pools.
+		// Take the minimum over several runs, to exclude allocations that only refill pools.
 		allocations := math.Inf(1)
 		for range 20 {
 			allocations = min(allocations, testing.AllocsPerRun(1, read))

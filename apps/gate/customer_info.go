@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// What a provider sets for a customer, what the customer uses in a month, and an invitation for a new one.
+// Profile holds the provider's settings for a customer, Usage is a customer's usage in one month, and Invitation admits a new
+// customer.
 type (
 	Profile    = accounts.Profile
 	Usage      = accounts.MonthRow
@@ -24,19 +25,19 @@ type (
 	Invited           = folders.Invited
 )
 
-// MaxInvitedFolders is the most folders in one invitation.
+// MaxInvitedFolders is the maximum number of folders in one invitation.
 const MaxInvitedFolders = folders.MaxInvitedFolders
 
-// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault.
+// Customer is the provider's view of a passport that has, or had, a folder in this vault.
 type Customer struct {
 	Passport registry.ID `json:"passport"`
-	Alias    string      `json:"alias"` // stands for the passport in the log
+	Alias    string      `json:"alias"` // replaces the passport ID in the server log
 	Profile
 	Status string    `json:"status"` // active, left, blocked, removed or erasing
 	Since  time.Time `json:"since,omitzero"`
 	Away   []Absence `json:"away,omitzero"` // oldest first
 
-	// Unchecked is true if Each could not get a proof for the passport, so the customer may have left unnoticed.
+	// Unchecked is true if Customers.Each could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
 
 	// Uncounted is true at a gate with an upstream. Files, Bytes, DeletedBytes and each month's Peak are then unknown.
@@ -48,11 +49,11 @@ type Customer struct {
 	Bytes        int64 `json:"bytes"`
 	DeletedBytes int64 `json:"deletedBytes"` // in the trash
 
-	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
+	Months []Usage `json:"months"` // oldest first; omits months with neither traffic nor data
 }
 
-// StatusIn returns the status for the bill of a month, such as 2026-07. A customer with the status active or left counts as
-// left if they were away for that whole month, and as active otherwise.
+// StatusIn returns the customer's status for billing a month, such as 2026-07. If Status is "active" or "left", it returns "left"
+// if the customer was away for that whole month, and "active" otherwise. It returns any other Status unchanged.
 func (c Customer) StatusIn(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status
@@ -68,15 +69,15 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// Absence is a period in which a customer had left: they had no place (a strand's folder) here, their passport listed none
-// of their places, or the passport was closed.
+// Absence is a period during which a customer had left the vault: they had no folder here, their passport listed none of their
+// folders here, or the passport was closed.
 type Absence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
-// absencesOf returns the periods in which a customer had left. An earlier release did not record when the last place was
-// deleted. In that case the absence begins with the customer's last month that has any usage.
+// absencesOf returns the periods during which a customer had left. An earlier release did not record when the last folder was
+// deleted. In that case the absence begins with the last month in which the customer had any usage.
 func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []Absence) {
 	for _, span := range c.Away {
 		all = append(all, Absence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})

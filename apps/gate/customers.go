@@ -21,12 +21,12 @@ import (
 
 // This file has the provider's operations on customers: invite, list, change, block and purge.
 //
-// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. An upstream is
-// an existing storage server behind the gate. Blocks, purges and erases are also written to the journal, a file outside the
-// store, which is replayed if the store is restored from a backup or loses commits (a rollback).
+// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. Blocks, purges and
+// erases are also written to the revocation journal, which is replayed if the store is restored from a backup or loses commits (a
+// rollback).
 
-// Customers has a provider's operations on its customers. A rejected operation returns a *grant.Error with a reason of
-// package vault.
+// Customers provides the operations with which a provider manages its customers. A rejected operation returns a *grant.Error
+// whose reason is defined in package vault.
 type Customers struct {
 	store       rows.Store
 	invitations *accounts.Invitations
@@ -42,8 +42,8 @@ type Customers struct {
 	readOnly    rows.ReadOnly
 }
 
-// InviteAll issues invitations, which may carry existing folders at the upstream. Whoever redeems such a code gets its folders,
-// as by Gate.AddPlace. It returns a result for each request.
+// InviteAll issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
+// The holder who redeems it is assigned those folders, as with Gate.AddFolder.
 func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]Invited, error) {
 	if err := cs.readOnly.Check(); err != nil {
 		return nil, err
@@ -51,7 +51,8 @@ func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]In
 	return cs.places.Invite(ctx, batch)
 }
 
-// RedeemedBy returns the passport that has redeemed the invitation with this id. The reason is vault.Conflict if nobody has.
+// RedeemedBy returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the invitation has
+// not been redeemed.
 func (cs *Customers) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
 	return cs.invitations.RedeemedBy(ctx, id)
 }
@@ -61,14 +62,14 @@ func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) err
 	return cs.invitations.Each(ctx, fn)
 }
 
-// Cancel removes an open or expired invitation by its id.
+// CancelInvitation removes an open or expired invitation by its id.
 func (cs *Customers) Cancel(ctx context.Context, id string) error {
 	return cs.invitations.Cancel(ctx, id)
 }
 
-// Each calls fn for each customer after a passport, or for all if after is empty. It goes in the order of passports, and stops at
-// the first error. On its way, it asks the registries which customers have closed their passports or moved away, for at most
-// 100 a second. The traffic of other gates is up to a minute old.
+// Each calls fn for each customer in passport order, and stops at the first error. It starts after the passport after, or at the
+// beginning if after is empty. Along the way it queries the registries, for at most 100 customers a second, to find those who
+// have closed their passports or moved away. Traffic counts from other gates are up to a minute old.
 func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err
@@ -88,7 +89,7 @@ func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Custom
 	})
 }
 
-// Get returns one customer, as Each would, but asks no registry.
+// Get returns one customer like Each, but without querying a registry.
 func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
 	if err := cs.meter.Save(ctx); err != nil {
 		return Customer{}, err
@@ -129,7 +130,8 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 	return c, err
 }
 
-// Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
+// UpdateProfile calls edit with a customer's profile, and stores the result. Setting a quota below the current usage deletes
+// nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
 		row := accounts.ReadCustomer(t, passport)

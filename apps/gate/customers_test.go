@@ -44,7 +44,7 @@ func (s *scene) invite(profile gate.Profile) (string, gate.Invitation) {
 	return code, i
 }
 
-// customer returns what the provider knows of Alice.
+// customer returns the provider's view of Alice.
 func (s *scene) customer() gate.Customer {
 	return must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
 }
@@ -58,13 +58,13 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 		profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
 		code, _ := s.invite(profile)
 
-		// A cancelled invitation admits nobody.
+		// A cancelled invitation cannot be redeemed.
 		cancelled, other := s.invite(gate.Profile{})
 		s.noError(customers.Cancel(ctx, other.ID))
 		s.wantReason(vault.NotFound, customers.Cancel(ctx, other.ID))
 		s.wantReason(vault.InvitationNeeded, errOf(bob.At(s.vault).Place(ctx, "a", cancelled)))
 
-		// Bob redeems the other one.
+		// Bob redeems the first invitation.
 		path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
 		list := s.invitations()
 		s.equal("invitations", len(list), 1)
@@ -81,7 +81,7 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 		s.wantReason(vault.Invalid, customers.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
 		s.equal("label", must(customers.Get(ctx, bob.ID)).Label, "Bob")
 
-		// An earlier release stored only the expiry.
+		// An invitation stored by an earlier release, which has only an expiry time, still works.
 		sum := sha256.Sum256([]byte("earlier"))
 		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
 			return tx.Put("i/"+jws.EncodeBase64(sum[:]), must(cbor.Marshal(s.Now().Add(day).Unix())))
@@ -104,7 +104,7 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 		s.noError(s.vault.Gate.RemovePlace(ctx, s.path))
 		s.noError(customers.Cancel(ctx, i.ID))
 
-		for range 2 { // the second time after a replay
+		for range 2 { // the second round runs after a rollback and journal replay
 			s.equal("status", s.customer().Status, "removed")
 			s.wantReason(vault.InvitationNeeded, errOf(s.holder().Place(ctx, "again", "")))
 			s.wantReason(vault.InvitationNeeded, errOf(s.holder().Place(ctx, "again", cancelled)))
@@ -114,17 +114,17 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 			s.Refresh()
 		}
 
-		// With a new invitation, the holder can undelete the old place.
+		// With a new invitation, the holder can undelete the old folder.
 		code, _ := s.invite(gate.Profile{})
 		again := must(s.holder().Place(ctx, "again", code))
-		s.noError(s.holder().DeletePlace(ctx, "again", again.Path)) // unlike the provider's removal, this does not end the account
+		s.noError(s.holder().DeletePlace(ctx, "again", again.Path)) // unlike RemoveFolder, this does not close the account
 		s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 		s.noError(s.read(s.holder()))
 	})
 }
 
-// Overwritten versions stay in the trash for four days, and count towards twice the quota, here 70 bytes. Alice's a.txt
-// (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
+// Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, here 70 bytes.
+// Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })
@@ -162,7 +162,8 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	})
 }
 
-// checkMonthlyUsage checks the usage of an idle month and a busy one. Alice must have only a.txt. Requests may reach any gate.
+// checkMonthlyUsage checks the metered usage of an idle month and a busy one. Alice must have only a.txt. Requests may be served
+// by any of the gates.
 func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	ctx := s.Context()
 	large := strings.Repeat("x", 300_000)
@@ -229,7 +230,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 	})
 }
 
-// With KeepGrants set, a sweep removes a grant and its receipts that long after its expiry. The old grant lasts one day.
+// A sweep removes a grant and its receipts once the grant has been expired for KeepGrants. The grant named old lasts one day.
 func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -262,7 +263,7 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	})
 }
 
-// rowsWith returns the keys of the rows that have a text in their key or value.
+// rowsWith returns the keys of the rows whose key or value contains text, one per line.
 func rowsWith(rows storage.Rows, text string) (keys string) {
 	err := rows.Snapshot(context.Background(), func(r storage.Reader) error {
 		return r.Scan("", "", func(key string, value []byte) bool {
@@ -283,7 +284,7 @@ func TestStoreMigrationLosesNothing(t *testing.T) {
 	})
 }
 
-// checkMigration migrates the gate to an empty store.
+// checkMigration migrates the gate to the empty store rows, and checks that nothing is lost.
 func checkMigration(s *journalScene, rows storage.Rows) {
 	ctx := s.Context()
 	live := s.giveGrant(nil)
@@ -305,7 +306,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	live = s.giveGrant(func(c *grant.Content) { c.Nonce = "k" })
 	s.noError(s.read(s.shopSession(live)))
 
-	// A read-only gate refuses all that needs a write, except revocations.
+	// A read-only gate rejects every request that needs a write, except revocations.
 	customers := s.restart(func(c *gate.Config) { c.ReadOnly = true })
 	draft := s.draft()
 	draft.Nonce = "new"
@@ -326,11 +327,11 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	}
 
 	s.noError(s.read(s.holder()))
-	s.noError(s.read(s.shopSession(live))) // that access has its receipt
+	s.noError(s.read(s.shopSession(live))) // this access already has a receipt, so it needs no write
 	s.equal("revoked grants", must(migrate(early)).Revoked, 1)
 	s.noError(errOf(s.holder().Revoke(ctx, late.Name))) // the old gate still serves
 
-	// On the new store, both revocations hold.
+	// Both revocations are in effect on the new store.
 	s.restart(func(c *gate.Config) {
 		c.ReadOnly = false
 		c.Rows = rows
@@ -345,7 +346,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.equal("lost spans", len(s.lostSpans()), 0)
 	s.equal("'revoked' receipts", strings.Count(s.events(s.holder()), "revoked"), 3)
 
-	// The same database then serves two gates, which take turns.
+	// Two gates then share the new database, and serve requests alternately.
 	s.vault.Config.Revocations = filepath.Join(s.dir, "b")
 	gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
 	s.roundRobin(gates)
@@ -363,7 +364,7 @@ func (s *scene) roundRobin(gates [2]*gate.Gate) {
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
-// A provider's existing folder may be named after its owner. The place's path must not reveal that name.
+// A provider's existing upstream folder may be named after its owner. The strand's path must not reveal that name.
 func TestMappedFolderGetsRandomPath(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
@@ -386,7 +387,7 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 		}
 		s.contains(must(g.AddPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 
-		// The place works like any other.
+		// The mapped folder works like any other.
 		d := must(registry.NewDisclosure(registry.Strand{
 			ID:         "mail",
 			Provider:   s.vault.ID,
@@ -395,14 +396,14 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 			Class:      []string{gatetest.Purchases},
 		}))
 
-		// Add the strand to the passport. The empty digest means that it replaces none.
+		// Add the strand to the passport. The empty digest means that no strand is replaced.
 		s.alice.Swap("", d.Digest)
 		s.noError(errOf(s.holder().Disclose(ctx, "mail", d.Text)))
 		s.path = p.Path
 		checkGrantLifecycle(s)
 		s.equal("items in the folder", len(must(os.ReadDir(folder))), 2)
 
-		// An erase removes the folder and its name.
+		// An erase removes the folder, and every row that contains its name.
 		s.noError(errOf(g.Customers().Erase(ctx, s.alice.ID)))
 		s.errorIs(errOf(os.Stat(folder)), os.ErrNotExist)
 		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, "annabella"), "")
@@ -444,7 +445,7 @@ func (s *scene) invitations() (all []gate.Invitation) {
 	return all
 }
 
-// inviteFor returns the code of a new invitation.
+// inviteFor creates an invitation that is valid for the given duration, and returns its code.
 func (s *scene) inviteFor(valid time.Duration) string {
 	code, _, err := s.vault.Gate.Customers().Invite(s.Context(), valid, gate.Profile{})
 	s.noError(err)

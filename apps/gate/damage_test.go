@@ -23,7 +23,7 @@ import (
 
 func hexSum(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
 
-// item returns a file as its holder's listing has it.
+// item returns a file's entry in the holder's listing.
 func (s *scene) item(name string) vault.Item {
 	all := must(s.holder().Files(s.Context(), s.path))
 	return all[slices.IndexFunc(all, func(i vault.Item) bool { return i.Name == name })]
@@ -36,7 +36,7 @@ func (s *scene) editRow(key string, edit func([]byte) []byte) {
 	}))
 }
 
-// asLegacyRow drops the members that earlier releases do not know, as they do when they write a row.
+// asLegacyRow drops the row's fields that earlier releases do not know, as those releases do when they write a row.
 func asLegacyRow(value []byte) []byte {
 	var members map[string]cbor.RawMessage
 	must(0, cbor.Unmarshal(value, &members))
@@ -88,7 +88,7 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 		answer, _ := s.send(s.holder(), "GET", s.path+"/a.txt", "", "Range", "bytes=1-2")
 		s.equal("Repr-Digest", answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
 
-		// The client sets the modification time, and the gate the time of storing.
+		// The client sets Modified, and the gate sets Stored.
 		u = textUpload("other")
 		u.SHA256 = hexSum("other")
 		u.Modified = time.Unix(0, 0).UTC()
@@ -98,7 +98,7 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 		s.equal("stored after modified", item.Stored.After(u.Modified), true)
 
 		_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
-		s.equal("content", got, "other") // an old time hides no change from a cache
+		s.equal("content", got, "other") // an old Modified time must not hide the change from a cache
 		// A digest of the wrong length and a malformed or out-of-range time are refused. An unknown algorithm is
 		// ignored.
 		for _, c := range []struct {
@@ -116,7 +116,7 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	})
 }
 
-// Each case uploads the content was, and then replaces it by is behind the gate's back.
+// Each case uploads c.was, and then replaces the blob's content with c.is behind the gate's back.
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -126,8 +126,8 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		shop := s.shopSession(s.giveGrant(nil))
 		blobs := map[string]string{}
 
-		// The gate checks a small file's digest before it sends it, but only the size of a large one. The client checks the
-		// rest.
+		// Before sending a file, the gate verifies the digest of a small file, but only the size of a large one. The client
+		// verifies a large file's digest.
 		for _, c := range []struct {
 			name, was, is string
 			status        int
@@ -159,7 +159,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.wantReason(vault.NotFound, errOf(s.get(s.holder(), "copy")))
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
 
-		// The scrub also finds the change in the large file.
+		// The integrity check also finds the change in the large file.
 		s.noError(s.vault.Gate.Scrub(ctx))
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
@@ -177,7 +177,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedCount()), 3)
 
-		// The log names blobs, but no files.
+		// The server log contains blob names, but no file names.
 		s.contains(log.String(), blobs["gone"])
 		s.notContains(log.String(), "large-cut")
 	})
@@ -201,7 +201,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 		const want = "changed:digest gone:missing row:missing"
 		s.equal("damaged files", s.damagedFiles(), want)
 
-		// A restored gate knows the same damage, and serves the intact file.
+		// A restored gate reports the same damage, and serves the intact file.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs,
@@ -216,7 +216,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 	})
 }
 
-// The backup is made while a blob is damaged. The blob is repaired afterwards, and a restore must leave it so.
+// The backup is made while a blob is damaged. The blob is repaired afterwards, and a restore must not undo the repair.
 func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -242,7 +242,7 @@ func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
-		s.noError(s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
+		s.noError(s.vault.Gate.StopBackground(ctx)) // or the background integrity check would race with the test's
 		g := s.giveGrant(nil)
 		s.noError(s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
@@ -256,7 +256,7 @@ func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 		s.noError(s.read(s.shopSession(g)))
 		s.equal("sha256", s.item("a.txt").SHA256, "")
 
-		// The scrub adds them, except for the file whose size is wrong.
+		// The integrity check adds the checksums, except for the file whose size is wrong.
 		s.noError(s.vault.Gate.ResumeScrub(ctx))
 		s.equal("sha256", s.item("a.txt").SHA256, hexSum("hello"))
 		s.equal("sha256", s.item("cut").SHA256, "")
@@ -270,7 +270,7 @@ func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 		}
 		s.noError(s.read(s.shopSession(g)))
 
-		// The next scrub comes after a week, and uses the new digest.
+		// The next integrity check runs a week later, and uses the new digest.
 		s.setBlob(s.blobOf("a.txt"), "hallo")
 		s.noError(s.vault.Gate.ResumeScrub(ctx))
 		s.equal("damaged files", s.damagedFiles(), "cut:size")
@@ -312,7 +312,7 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 		s.wantReason(grant.Revoked, s.read(shop))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 2)
-		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
+		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // like a bit flip in the key
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
 		// A blocked account stays blocked if CBOR's true (0xf5) turns into false (0xf4).

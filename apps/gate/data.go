@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
-// backend. That is either the gate's own blob storage, or an upstream: an existing storage server behind the gate.
+// This file serves customers' files over HTTP. It authenticates and authorizes each request, and leaves the transfer to the
+// backend, which is either the gate's own blob storage or an upstream.
 
-// dataHandlers answer the HTTP requests for files and folders. A request comes from the holder (the data's owner), from a company
-// that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
+// dataHandlers serve the HTTP requests for files and folders. A request comes from the holder, from a company that has a grant,
+// or from an anonymous client if the holder has made an open grant, which lets anyone read.
 type dataHandlers struct {
 	store   rows.Store
 	access  *grants.Checker
@@ -54,8 +54,8 @@ func (h *dataHandlers) serve(c *call, route string) error {
 	return h.ownData(c, route, reading)
 }
 
-// ownData answers a holder's request for their own files. Each strand (part) of a holder's data has its own folder, called a
-// place. The holder may use a place even before her registry record lists it.
+// ownData handles a holder's request for their own files. The holder may use a folder even before their registry record lists its
+// strand.
 func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -68,8 +68,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 
-	// A name such as "é" has two Unicode spellings. A read finds the file under either. A write does so only if it asks,
-	// because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
+	// A name such as "é" has two Unicode spellings. A read finds the file under either. A write does so only if the request opts
+	// in, because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
 	// other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
@@ -85,7 +85,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	w := &transfer{call: c}
 
-	// A move to another vault freezes the place. The blob backend checks that when it commits. A write to an upstream is
+	// A move to another vault makes the folder read-only. The blob backend checks that when it commits. A write to an upstream is
 	// outside any transaction, so check now, and again before the response begins.
 	if !reading && h.upstream {
 		if err := writable(); err != nil {
@@ -127,8 +127,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	return body.Result(w.result(err))
 }
 
-// readDeleted answers GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its place has moved to
-// another vault.
+// readDeleted handles GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its folder has moved to another
+// vault.
 func (h *dataHandlers) readDeleted(c *call, id string) error {
 	ctx := c.r.Context()
 	who, err := h.tokens.Client(ctx, c.caller(), tokens.RecentProof, vault.ScopeHolder)
@@ -138,11 +138,11 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	c.holder = who.ID
 
 	var d rows.TrashItem
-	blobs, hasTrash := h.backend.(*files.BlobBackend) // an upstream has none
+	blobs, hasTrash := h.backend.(*files.BlobBackend) // an upstream has no trash
 	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.ID)+"/"+id, &d); err != nil {
 		return err
 	}
-	if !hasTrash || d.Name == "" { // no such item, or a whole place
+	if !hasTrash || d.Name == "" { // no such item, or the item is a whole folder
 
 		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
 	}
@@ -159,7 +159,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	return w.result(err)
 }
 
-// readGranted answers a read under a grant, and writes its receipt.
+// readGranted handles a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
 	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.PathContaining(route))
@@ -169,7 +169,7 @@ func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, r
 	return h.read(c, a, route, func() error { return h.access.RecordRead(ctx, a) })
 }
 
-// readOpen answers a read without a token, if an open grant allows it. It writes no receipt.
+// readOpen handles a read without a token, if an open grant allows it. It writes no receipt.
 func (h *dataHandlers) readOpen(c *call, route string) error {
 	a, err := h.access.AuthorizeOpen(c.r.Context(), route)
 	if err != nil {
@@ -203,7 +203,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	return w.result(h.backend.Read(w, c.r, at))
 }
 
-// appendGranted answers any request under a grant that is not a read. Only a POST can succeed.
+// appendGranted handles any request under a grant that is not a read. Only a POST can succeed.
 func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
 	action := grant.Append

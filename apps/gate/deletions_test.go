@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// deletionsOnRequest lists the functions that delete files past the check of files.Deleter, with the request that each serves.
-// No routine job may call one of them.
+// deletionsOnRequest lists the functions that may delete files without the check in files.Deleter, each with the request that it
+// serves. Background jobs must not call any of them.
 var deletionsOnRequest = map[string]string{
 	"admin.go RemoveFile":           "the provider removes a file",
 	"admin.go RemovePlace":          "the provider removes a place",
@@ -39,8 +39,8 @@ var deletionsOnRequest = map[string]string{
 	"internal/folders/folders.go remove":            "a holder or the provider removes a place",
 }
 
-// A copy of a gate must not delete the original's files. So each call that can delete a file is in the deleter, which asks
-// whether this gate may delete, or serves a request.
+// A gate that runs on a copy of the store must not delete the original gate's files. So every call that can delete a file must
+// either go through files.Deleter, which checks that this gate may delete, or serve an explicit request.
 func TestOnlyTheDeleterDeletesForJobs(t *testing.T) {
 	unseen := maps.Clone(deletionsOnRequest)
 	for _, dir := range packageDirs() {
@@ -65,7 +65,7 @@ func TestOnlyTheDeleterDeletesForJobs(t *testing.T) {
 	}
 }
 
-// deletingFunctions returns the functions in a source file that have a call which can delete a file.
+// deletingFunctions returns the functions in a source file that contain a call which can delete a file.
 func deletingFunctions(file string) (names []string) {
 	for _, decl := range must(parser.ParseFile(token.NewFileSet(), file, nil, 0)).Decls {
 		function, ok := decl.(*ast.FuncDecl)
@@ -76,7 +76,8 @@ func deletingFunctions(file string) (names []string) {
 	return names
 }
 
-// isDeletion recognises a call by the method's name and its arguments, which needs no type checker.
+// isDeletion reports whether n is a call that can delete a file. It looks only at the method's name and arguments, so it needs no
+// type checker.
 func isDeletion(n ast.Node) bool {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
@@ -93,7 +94,7 @@ func isDeletion(n ast.Node) bool {
 	case "BeginErase", "CleanFiles", "Erase", "EraseUnknown", "runErase":
 		return true
 	case "Delete", "delete", "Remove", "remove", "RemoveAll":
-		// A deletion of rows or of a temporary file has one argument, or takes a transaction in place of a context.
+		// Exclude deletions of rows and temporary files, which have one argument, or take a transaction t instead of a context.
 		return len(call.Args) > 1 && !isName(call.Args[0], "t")
 	case "Write": // without a body, files.Backend.Write deletes
 		return len(call.Args) == 4 && isName(call.Args[3], "nil")

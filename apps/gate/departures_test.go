@@ -10,20 +10,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A customer is billed as active up to the month in which the last place (folder) goes out of use, and as "left" after
-// it. Alice joins in January 2000, where synctest's clock starts, and acts in February. In April, the provider bills all
-// four months.
+// A customer is billed as "active" up to the month in which their last folder goes out of use, and as "left" after it. Alice
+// joins in January 2000, when synctest's clock starts, and acts in February. In April, the provider bills all four months.
 func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	t.Parallel()
 	const stays, leaves = "active active active active", "active active left left"
-	deletePlace := func(s *journalScene) { s.noError(s.holder().DeletePlace(s.Context(), "purchases", s.path)) }
-	addPlace := func(s *journalScene) { s.alice.AddStrand(s.vault, "other", registry.Granted) }
+	deleteFolder := func(s *journalScene) { s.noError(s.holder().DeletePlace(s.Context(), "purchases", s.path)) }
+	addFolder := func(s *journalScene) { s.alice.AddStrand(s.vault, "other", registry.Granted) }
 	var rollBack func(bool)
 	for name, c := range map[string]struct {
 		february, april func(*journalScene) // what happens in that month
 		bills           string              // the wanted status in each month
 	}{
-		"deletes her last place": {february: deletePlace, april: nil, bills: leaves},
+		"deletes her last place": {february: deleteFolder, april: nil, bills: leaves},
 		"moves without telling the gate": {
 			// Swapping the strand for nothing removes it from the passport.
 			february: func(s *journalScene) { s.alice.Swap(s.strand.Digest, "") },
@@ -31,20 +30,20 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 			bills:    leaves,
 		},
 		"deactivates the passport": {february: func(s *journalScene) { s.alice.Deactivate() }, april: nil, bills: leaves},
-		"comes back":               {february: deletePlace, april: addPlace, bills: "active active left active"},
+		"comes back":               {february: deleteFolder, april: addFolder, bills: "active active left active"},
 		"keeps another place": {
 			february: func(s *journalScene) {
-				addPlace(s)
-				deletePlace(s)
+				addFolder(s)
+				deleteFolder(s)
 			},
 			april: nil,
 			bills: stays,
 		},
 		"brings her place back": {
 			february: func(s *journalScene) {
-				deletePlace(s)
+				deleteFolder(s)
 
-				// The empty name stands for the deleted place itself.
+				// The empty name selects the deleted folder itself.
 				s.undelete("")
 			},
 			april: nil,
@@ -58,7 +57,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		"leaves before a rollback": {
 			february: func(s *journalScene) {
 				rollBack = s.snapshot()
-				deletePlace(s)
+				deleteFolder(s)
 			},
 			april: func(s *journalScene) {
 				rollBack(withReconnect)
@@ -68,7 +67,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		},
 		"leaves under an earlier release": {
 			february: func(s *journalScene) {
-				deletePlace(s)
+				deleteFolder(s)
 
 				// Earlier releases kept no customer row.
 				s.noError(s.rows.Update(s.Context(), func(tx storage.Tx) error { return tx.Delete("m/" + string(s.alice.ID)) }))

@@ -1,28 +1,29 @@
-// Package gate is the access control of a vault: an http.Handler that stores grants, and lets through exactly what they
-// allow (apps/DESIGN.md, section 7). Package registry/vault has its routes and a client. The command dcann gate runs it.
+// Package gate enforces a vault's access control. It is an http.Handler that stores grants, and permits exactly the requests that
+// they allow (apps/DESIGN.md, section 7). Package registry/vault defines its routes and a client. The command dcann gate runs it.
 //
-// A gate keeps its state in a storage.Rows. Files are in a storage.Blobs, or at an upstream: an existing storage server
-// behind the gate. Several gates of one provider may share both. A gate keeps nothing in memory that a request depends on,
-// except proved records, and revocations that the store has failed to save.
+// A gate keeps its state in a storage.Rows. Files are in a storage.Blobs, or at an upstream: an existing storage server behind
+// the gate. Several gates of one provider may share both. A gate keeps nothing in memory that a request depends on, except
+// verified records, and revocations that the store has failed to save.
 //
 // # Terms
 //
-//   - The holder owns a passport and its data. The grantee is the company that a grant is for. The provider runs the gate.
-//   - A place is the folder of one strand of a holder.
+//   - The holder owns a passport and its data. A company reads that data under a grant. The provider runs the gate.
+//   - A folder holds the files of one strand. Routes, flags and package vault call it a place.
 //   - To deposit a grant is to upload it to the gate. Its ending is its revocation or replacement.
-//   - The journal is a file of revocations, deletions and blocks. It repairs a rollback, in which the store loses commits.
+//   - The journal is a file of revocations, deletions and blocks. It is replayed after a rollback, in which the store loses
+//     commits.
 //
 // # Layout
 //
-// This package has the exported names, the wiring and the HTTP handlers.
-// The work is done in the packages below internal/. DESIGN.md beside this file has a map of them. Among them, only a
-// files.Backend takes an http.ResponseWriter, to stream files and listings to it.
+// This package contains the exported API, the wiring and the HTTP handlers. The logic is in the packages under internal/, which
+// DESIGN.md in this directory describes. Among them, only files.Backend takes an http.ResponseWriter, to stream files and
+// listings.
 //
-// A routine job deletes a file only through files.Deleter, which asks whether this gate may delete.
+// Background jobs delete files only through files.Deleter, which checks that this gate is allowed to delete.
 //
-// Each change to a passport's rows holds that passport's lock. A change that writes a receipt or a count then
-// takes the lock of one grantee, and an erase takes the meter's lock. No change takes these locks in the other order.
+// Each change to a passport's rows holds that passport's lock. A change that writes a receipt or a count then takes one company's
+// lock, and an erase takes the meter's lock. These locks are never taken in the opposite order.
 //
-// A change that takes access away, or undoes such a change, calls journal.RecordEntry, and package replay must be able to
-// repeat it.
+// A change that removes access, or undoes such a change, must call journal.RecordEntry, and package replay must be able to repeat
+// it.
 package gate

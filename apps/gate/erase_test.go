@@ -28,7 +28,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// storeAllIn gives a gate its store, files, cache and log in one directory.
+// storeAllIn configures a gate to keep its store, files, cache and log in one directory.
 func storeAllIn(t *testing.T, data string, c *gate.Config) {
 	rows := must(boltdb.Open(filepath.Join(data, "gate.db")))
 	blobs := must(dir.Open(filepath.Join(data, "files")))
@@ -45,7 +45,8 @@ func storeAllIn(t *testing.T, data string, c *gate.Config) {
 	c.Resolver.Cache = resolver.Dir(filepath.Join(data, "resolver"))
 }
 
-// filesWith returns the files below a directory whose name or content has one of the texts, also in base64url as in a grant.
+// filesWith lists the files under root whose name or content contains one of the texts, either plain or encoded in base64url as
+// in a grant.
 func filesWith(root string, texts ...string) (found string) {
 	// A text has three encodings in base64, depending on its offset.
 	for _, text := range texts {
@@ -56,7 +57,7 @@ func filesWith(root string, texts ...string) (found string) {
 	}
 
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		content, _ := os.ReadFile(path) // a directory has none
+		content, _ := os.ReadFile(path) // reading a directory fails, which is fine
 		for _, text := range texts {
 			if bytes.Contains(content, []byte(text)) || strings.Contains(path, text) {
 				found += path[len(root):] + " has " + text + "\n"
@@ -82,12 +83,12 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		g := s.vault.Gate
 		customers := s.vault.Gate.Customers()
 
-		// The scene's first customer plays Bob, whose data must stay.
+		// The scene's default customer acts as Bob, whose data must survive the erase.
 		bob := s.alice
 		bobPath := s.path
 		bobGrant := s.giveGrant(nil)
 
-		// A new Alice leaves every kind of trace: a label, places, grants, old versions, a damaged file and a logged error.
+		// A new Alice leaves every kind of trace: a label, folders, grants, old versions, a damaged file and a logged error.
 		code, _ := s.invite(gate.Profile{Label: "Alice Andersson"})
 		var before, after bytes.Buffer
 		s.alice = s.Passport()
@@ -107,7 +108,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
 		s.World.Fail(s.alice.ID, gatetest.Down)
-		s.Pass(2 * time.Hour) // after Fail, or background work could refresh her cached record
+		s.Pass(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
 		s.World.Fail(s.alice.ID, nil)
@@ -124,9 +125,10 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 			s.equal(trace+" is on disk", filesWith(data, trace) != "", true)
 		}
 
-		// Later writes overwrite a few free pages of the store anyway, but not this many.
+		// Add many rows. Later writes overwrite a few of the store's free pages by chance, but not this many, so the erase itself
+		// must wipe them.
 		s.noError(g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
-		cached := func() bool { // compressed, so filesWith cannot see it
+		cached := func() bool { // the cache is compressed, so filesWith cannot search it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
 			return must(s.vault.Config.Resolver.Cache.Get(resolver.Answers, key)) != nil
 		}
@@ -215,7 +217,8 @@ func TestSweepFinishesAnErase(t *testing.T) {
 	})
 }
 
-// An erase removes the holder's places before the trash. If it is interrupted in between, another customer may get the path.
+// An erase removes the holder's folders before the trash. If it is interrupted in between, a folder's path may be assigned to
+// another customer.
 func TestPurgeSparesReassignedPath(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -226,7 +229,7 @@ func TestPurgeSparesReassignedPath(t *testing.T) {
 		s.noError(errOf(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1")))
 		s.noError(g.RemovePlace(ctx, "accounts/1"))
 
-		// Simulate the interruption by deleting only the two rows of the place.
+		// Simulate the interruption by deleting only the folder's two rows.
 		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
@@ -249,7 +252,8 @@ func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 	})
 }
 
-// An erase strips a grant's row of its paths and links. Its grantee must still learn how the grant has ended, and nobody else may.
+// An erase strips the paths and links from a grant's row. The grant's company must still be able to learn how the grant ended,
+// but no one else may.
 func TestGranteeLearnsEndOfErasedCustomersGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -257,7 +261,7 @@ func TestGranteeLearnsEndOfErasedCustomersGrant(t *testing.T) {
 		live := s.giveGrant(nil)
 		moved := s.giveGrant(nil)
 		successor := *live
-		successor.Aud = s.shop.ID // stands for another provider
+		successor.Aud = s.shop.ID // any other ID serves as the new provider
 		must(s.holder().Replace(ctx, moved.Name, &successor))
 		must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
 

@@ -72,7 +72,7 @@ func Example() {
 	}
 	fmt.Println("has a change feed:", found.Has(vault.FeatureNews))
 
-	// Files need a token.
+	// A request for a file needs a token.
 	response, err := http.Get(endpoint + "s/8f3c/2026.json")
 	if err != nil {
 		log.Fatal(err)

@@ -44,17 +44,17 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 	return results[0].Code, results[0].Invitation, results[0].Refusal
 }
 
-// bearer opens the token of a request.
+// bearer decodes the access token of a request.
 func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
 	return g.tokens.Open(c.r.Context(), c.caller().Authorization)
 }
 
-// ResumeScrub does what the scrub in the background does each minute.
+// ResumeIntegrityCheck runs the step that the background integrity check runs each minute.
 func (g *Gate) ResumeScrub(ctx context.Context) error {
 	return damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
 }
 
-// StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.
+// StopBackground stops the gate's background work, and resets the integrity check's progress. The gate keeps serving requests.
 func (g *Gate) StopBackground(ctx context.Context) error {
 	g.stop()
 	g.stopped.Wait()
@@ -64,7 +64,7 @@ func (g *Gate) StopBackground(ctx context.Context) error {
 	})
 }
 
-// NoteFolder puts back the row that an earlier release leaves when it deletes a place.
+// AddLegacyFolderRow writes the rows.PrefixFolderSeen row that an earlier release leaves behind when it deletes a folder.
 func (g *Gate) NoteFolder(ctx context.Context, path string) error {
 	return g.store.Update(ctx, "", func(t *rows.Txn) error {
 		t.Put(rows.PrefixFolderSeen+path, g.now().Unix())
@@ -72,13 +72,13 @@ func (g *Gate) NoteFolder(ctx context.Context, path string) error {
 	})
 }
 
-// AddUnprovedPlace adds a place as releases up to 0.21.0 did, for any identifier.
+// AddUnverifiedFolder adds a folder for any identifier, without verifying the passport, as releases up to 0.21.0 did.
 func (g *Gate) AddUnprovedPlace(ctx context.Context, id registry.ID, folder string) error {
 	_, err := g.places.AddAt(ctx, id, "mail", folder)
 	return err
 }
 
-// ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
+// DecodesAsLiveGrant reports whether the gate would decode value as the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row rows.Grant
 	err := rows.InTx(storage.Discard{}, func(t *rows.Txn) error {
@@ -88,7 +88,7 @@ func ReadsAsLive(key string, value []byte) bool {
 	return err == nil && row.IsLive()
 }
 
-// AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.
+// AddFiles adds n files to a folder, each with the content of its a.txt. They do not count towards any quota.
 func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
 	return g.store.Update(ctx, "", func(t *rows.Txn) error {
 		f := t.File(rows.Target{Path: path, Name: "a.txt"})
@@ -99,8 +99,8 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 	})
 }
 
-// CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
-// another name. It returns tokens for the first copies.
+// CopyGrants fills the store with n grants for a benchmark. Copy i duplicates, under a new name, all rows of the grant behind the
+// token tokenOf(i). It returns tokens for the first sample copies.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)
@@ -109,7 +109,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 		order[i] = i
 	}
 
-	// Tokens are opened and sealed with the help of the store, so that cannot happen within an update.
+	// Decoding and signing tokens read the store, so prepare both before the update transactions.
 	secret, err := g.secrets.Signing(ctx)
 	if err != nil {
 		return nil, err
@@ -163,10 +163,10 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	return sealed, nil
 }
 
-// CountChanges returns when the marked changes are counted, as far as their checks can be decided.
+// CountChanges counts the pending file changes for the grant feed, except those whose access checks cannot be decided yet.
 func (g *Gate) CountChanges(ctx context.Context) error { return g.news.CountAll(ctx) }
 
-// CustomerID returns the passport of the customer number i of AddCustomers.
+// CustomerID returns the passport of the i-th customer that AddCustomers creates.
 func CustomerID(i int) registry.ID {
 	return registry.ID("did:dcann:xz:" + jws.FormatName(sha256.Sum256(fmt.Append(nil, i))))
 }
@@ -175,8 +175,8 @@ func placeOfCustomer(i int) rows.Place {
 	return rows.Place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
 }
 
-// AddCustomers fills the store with n customers. Each has a place with so many empty files, named "0", "1" and so on. The
-// caller gets the name of each blob, and stores it if it needs to.
+// AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on. It calls
+// blob with the name of each file's blob, so that the caller can store the blob if needed.
 func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
 	add := func(t *rows.Txn, p rows.Place) {
 		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}
@@ -209,14 +209,14 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 	return nil
 }
 
-// DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
+// DeletionJournalLine returns the journal line that records a file's deletion by a customer from AddCustomers.
 func DeletionLine(customer int, name string) string {
 	e := journal.NewEntry(placeOfCustomer(customer), journal.EntryDelete, name)
 	e.Version = rows.RandomName()
 	return lineOf(e)
 }
 
-// EraseLine returns the journal's line for the erase of a customer of AddCustomers.
+// EraseJournalLine returns the journal line that records the erasure of a customer from AddCustomers.
 func EraseLine(customer int) string {
 	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.Alias(CustomerID(customer))})
 }
@@ -227,12 +227,12 @@ func lineOf(e journal.Entry) string {
 	return fmt.Sprintf("\n%s %s ;\n", e, journal.Checksum(e.String()))
 }
 
-// OrphanName returns a new name for a blob of a passport.
+// OrphanName returns a new blob name that belongs to the passport, and that no row refers to.
 func (g *Gate) OrphanName(passport registry.ID) string {
 	return files.Origin{Provider: g.config.Provider, Customer: Alias(passport), Period: "an earlier period"}.NewName()
 }
 
-// Crash ends the gate without a last heartbeat.
+// Crash stops the gate without writing its final heartbeat.
 func (g *Gate) Crash() error {
 	g.stop()
 	g.stopped.Wait()
@@ -247,7 +247,7 @@ func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
 	return g.customers.eraser.MarkErasing(ctx, passport)
 }
 
-// SetHeldFiles makes an account claim a number of files.
+// SetHeldFiles overwrites the file count, including the trash, in a passport's account.
 func (g *Gate) SetHeldFiles(ctx context.Context, passport registry.ID, files int64) error {
 	return g.store.Update(ctx, passport, func(t *rows.Txn) error {
 		a := t.Account(passport)

@@ -35,8 +35,8 @@ import (
 // deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
 // called the issuer, and the id of its key) comes from the provider's record in the registry.
 
-// ErrWrongStore says that the store, the journal, the files directory, the bucket or the upstream lacks data that the gate
-// had. See Config.AcceptLoss.
+// ErrWrongStore means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
+// once had. See Config.AcceptLoss.
 var ErrWrongStore = rollback.ErrWrongStore
 
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
@@ -45,7 +45,7 @@ type Gate struct {
 	now    func() time.Time
 	store  rows.Store
 
-	journal     *journal.File // the guard owns it
+	journal     *journal.File // owned by guard
 	guard       *rollback.Guard
 	ownership   *ownership.Claim
 	parties     *lookups.Resolver
@@ -71,17 +71,17 @@ type Gate struct {
 	handler     http.Handler
 	health      storeHealth
 
-	consent consent               // to the losses that this start has found
-	held    atomic.Pointer[error] // see HoldGrants
+	consent consent               // the data losses that the operator accepted for this start
+	held    atomic.Pointer[error] // see SuspendGrants
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
 }
 
-// New returns a gate, and starts its background work. It does not wait for a registry: until the provider's record is proved
-// for the first time, the gate answers 503. The caller must call Close.
+// New returns a gate, and starts its background work. It does not wait for a registry: the gate responds with 503 until it has
+// verified the provider's record for the first time. The caller must call Close.
 //
-// The error is ErrWrongStore if the stores lack the data that the gate had.
+// The error is ErrWrongStore if the stores are missing data that the gate once had.
 func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
@@ -99,12 +99,13 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.store.NoticeQueue = tasks.NewQueue()
 	}
 	g.assemble()
-	// With the identity from its last run, the gate can serve before the registry answers.
+	// Reuse the identity from the last run, so that the gate can serve before the registry responds.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
 		g.provider.ResumeIdentity(lastIdentity)
 	}
 
-	// A full disk must not keep the gate from serving. It accepts no permanent secret in any case, and repeats this step.
+	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
+	// serving: the gate never accepts a permanent secret anyway, and retries this step in the background.
 	if err := g.secrets.Share(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
@@ -130,7 +131,8 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 		return rows.Identity{}, err
 	}
 
-	// The marker file says which store the gate used last. Another store must not lack any of its data.
+	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of that
+	// store's data.
 	marker, err := rollback.MarkerOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
@@ -153,7 +155,8 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	g.store.Rows = g.guard
 	g.journal = j
 
-	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
+	// Start even if the journal replay fails, for example on a full store. The gate serves no company until the replay has
+	// succeeded.
 	if _, err := g.guard.Check(ctx); err != nil {
 		c.Log.Error("the gate is not ready", "error", err)
 	}
@@ -173,7 +176,7 @@ func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader,
 	return r.Endings + r.Others, err // the number of changes
 }
 
-// Close ends the background work. Call it after the last request has ended.
+// Close stops the background work. Call it after the last request has finished.
 func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
@@ -188,11 +191,11 @@ func (g *Gate) Close() error {
 	return g.guard.Stop()
 }
 
-// ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with Host and path unchanged. It
-// renews the deadlines of the connection during a file transfer.
+// ServeHTTP implements http.Handler. Route all requests for the issuer's host to it, with Host and path unchanged. It extends the
+// connection's deadlines during a file transfer.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.handler.ServeHTTP(w, r) }
 
-// Issuer returns the URL below which the gate answers, or "" until the provider's record was proved.
+// Issuer returns the gate's base URL, or "" until the provider's record has been verified.
 func (g *Gate) Issuer() string {
 	if self := g.provider.Identity(); self != nil {
 		return self.Issuer
@@ -200,14 +203,15 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
-// FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
+// FollowLag returns resolver.Resolver.FollowLag of the gate's resolver, for the countries in Config.Resolver.Follow.
 func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
 
-// ResolverStats is resolver.Resolver.Stats, for the gate's own resolver.
+// ResolverStats returns the per-country statistics of the gate's resolver.
 func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
 
-// KeyWarnings says if the gate cannot change to the key of Config.ReloadKey yet.
+// KeyWarnings returns a warning if the gate cannot yet switch to the key from Config.ReloadKey.
 func (g *Gate) KeyWarnings() []string { return g.provider.KeyWarnings() }
 
-// RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may be a theft.
+// RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate a stolen
+// key.
 func (g *Gate) RotationKeysChanged() bool { return g.provider.RotationKeysChanged() }

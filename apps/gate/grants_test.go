@@ -23,8 +23,8 @@ import (
 
 const day = 24 * time.Hour
 
-// A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's
-// folder starts with the file a.txt, which s.read fetches.
+// A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's folder
+// starts with the file a.txt, which s.read fetches.
 func TestGrantReadRevoke(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -78,7 +78,7 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 		// The grant allows two accesses in 30 days. Reads within an hour count as one.
 		s.noError(s.read(s.shopSession(g)))
 		s.Pass(50 * time.Minute)
-		s.noError(s.read(s.shopSession(g))) // the same access
+		s.noError(s.read(s.shopSession(g))) // counts as the same access
 		s.Pass(10 * day)
 		s.noError(s.read(s.shopSession(g)))
 		s.Pass(day)
@@ -117,7 +117,7 @@ func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 	})
 }
 
-// A grant to append lets a company add new files within a quota, and nothing else.
+// An append grant lets a company add new files within a quota, and nothing else.
 func TestAppend(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
@@ -189,9 +189,9 @@ func TestOpenGrant(t *testing.T) {
 		}
 
 		// The grant stops working once the strand is no longer public.
-		hidden := public.Strand
-		hidden.Visibility = registry.Granted
-		d := must(registry.NewDisclosure(hidden))
+		private := public.Strand
+		private.Visibility = registry.Granted
+		d := must(registry.NewDisclosure(private))
 		must(s.holder().Disclose(t.Context(), "public", d.Text))
 		s.alice.Swap(public.Digest, d.Digest)
 		s.Refresh()
@@ -201,7 +201,7 @@ func TestOpenGrant(t *testing.T) {
 	})
 }
 
-// Only the holder can replace a grant, and only by a deposited grant that names it as its predecessor.
+// Only the holder can replace a grant, and only with a deposited grant that names it as its predecessor.
 func TestSuccessors(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
@@ -215,7 +215,7 @@ func TestSuccessors(t *testing.T) {
 		s.wantReason(vault.WrongScope, errOf(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Replace(ctx, old.Name, next)))
 		s.equal("successor", must(s.holder().Replace(ctx, old.Name, next)).Successor, next.Name)
 
-		// The refusal of the old grant names its successor.
+		// The error for the old grant names its successor.
 		e, _ := errors.AsType[*grant.Error](s.read(s.shopSession(old)))
 		s.equal("refusal", *e, grant.Error{Reason: grant.Replaced, Detail: e.Detail, Provider: s.vault.ID, Successor: next.Name})
 		s.noError(s.read(s.shopSession(next)))
@@ -224,7 +224,7 @@ func TestSuccessors(t *testing.T) {
 		s.Pass(91 * day)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.wantReason(grant.Expired, s.read(s.shopSession(next)))
-		s.giveGrant(nil) // expired grants do not count
+		s.giveGrant(nil) // expired grants do not count towards the quota
 	})
 }
 
@@ -233,18 +233,18 @@ func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 
-		// Another holder and another company cannot revoke, and neither can the token for reading under the grant.
+		// Another holder and another company cannot revoke. Neither can the shop with its read token for the grant.
 		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
 
-		// The shop can, with its token as a grantee.
+		// The shop can revoke with a token of scope "grantee".
 		s.noError(errOf(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
 	})
 }
 
-// addSiblingGate lets requests go to the vault's gate and a sibling in turn.
+// addSiblingGate starts a second gate on the same store, and alternates requests between the two.
 func (s *scene) addSiblingGate() {
 	var turn atomic.Int64
 	gates := []*gate.Gate{s.vault.Gate, s.vault.Sibling()}
@@ -296,7 +296,7 @@ func TestRevocationCutsTransfers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
-		const size = 1 << 20 // several parts of a transfer
+		const size = 1 << 20 // spans several transfer chunks
 		s.noError(s.put("big", strings.Repeat("x", size)))
 		g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
 
@@ -308,7 +308,7 @@ func TestRevocationCutsTransfers(t *testing.T) {
 		shop := s.shopSession(g)
 		go func() { appended <- errOf(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
 		must(sender.Write([]byte("the beginning")))
-		synctest.Wait() // the gate is reading
+		synctest.Wait() // until the gate is reading the upload
 
 		// Revoke at another gate on the same store.
 		s.vault.Serve(s.vault.Sibling())
@@ -351,7 +351,7 @@ func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
 	})
 }
 
-// Gates on one store share the newest record of a passport that any of them has verified.
+// Gates that share a store also share the newest passport record that any of them has verified.
 func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

@@ -23,12 +23,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
-// A place is the folder of one strand (one part of a holder's data).
+// handlers serve the HTTP routes under dcann/. Each parses and authenticates its request, calls one component, and replies.
 //
-// tokens.Service.Client authenticates a request against the client's registry record. Its third argument says how fresh the
-// proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
-// down. tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
+// tokens.Service.Client authenticates a request against the client's registry record. Its third argument sets how fresh the proof
+// of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
+// tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
 type handlers struct {
 	provider *lookups.Provider
 	issuers  *lookups.Issuers
@@ -44,7 +43,7 @@ type handlers struct {
 	config   *Config
 }
 
-// metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
+// metadata serves the vault's OAuth authorization server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
 	if !c.issuer.Covers(c.r.URL.Path) {
 		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.URL)
@@ -65,7 +64,7 @@ func (h *handlers) metadata(c *call) error {
 	})
 }
 
-// place answers PUT, POST and DELETE of dcann/places/{id}.
+// folder handles PUT, POST and DELETE of dcann/places/{id}.
 func (h *handlers) place(c *call, id string) error {
 	if err := folders.CheckID(id); err != nil {
 		return err
@@ -102,7 +101,7 @@ func (h *handlers) place(c *call, id string) error {
 	return h.newPlace(c, id, request)
 }
 
-// moveStep answers a PUT that advances or cancels the move of a strand between vaults.
+// moveStep handles a PUT that advances or cancels the move of a strand between vaults.
 func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -116,7 +115,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 	return c.writeJSON(http.StatusOK, p)
 }
 
-// newPlace answers a PUT that asks for a place. It returns the existing place if the holder has one with this id.
+// newFolder handles a PUT that creates a folder. It returns the existing folder if the holder already has one with this id.
 func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -134,7 +133,7 @@ func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) erro
 	return c.writeJSON(http.StatusOK, p)
 }
 
-// redeem answers POST dcann/invitation.
+// redeem handles POST dcann/invitation.
 func (h *handlers) redeem(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -157,7 +156,7 @@ func (h *handlers) redeem(c *call) error {
 	return c.writeJSON(http.StatusOK, redeemed)
 }
 
-// disclose answers a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
+// disclose handles a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
 func (h *handlers) disclose(c *call, id, text string) error {
 	d, err := registry.ParseDisclosure(text)
 	if err != nil {
@@ -203,14 +202,14 @@ func (h *handlers) deletePlace(c *call, id string) error {
 	return c.writeStatus(http.StatusNoContent)
 }
 
-// removeCopied answers a POST that names files which a move has copied.
+// removeCopied handles a POST that deletes files which have already been copied to another vault during a move.
 func (h *handlers) removeCopied(c *call, id string) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	const maxBody = vault.MaxCopied * 8 << 10 // a name has 1,024 bytes, and JSON may escape each with six
+	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and JSON may escape each as six
 	body, err := c.body(wire.TypeJSON, maxBody)
 	if err != nil {
 		return err
@@ -227,7 +226,7 @@ func (h *handlers) removeCopied(c *call, id string) error {
 	return c.writeJSON(http.StatusOK, vault.CopiedFiles{Path: request.Path, Names: deleted})
 }
 
-// listHolder answers GET dcann/holder.
+// listHolder handles GET dcann/holder.
 func (h *handlers) listHolder(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder)
 	if err != nil {
@@ -246,7 +245,7 @@ func (h *handlers) listHolder(c *call) error {
 	return c.writeJSON(http.StatusOK, all)
 }
 
-// deposit answers POST dcann/grants, with which a holder uploads a signed grant.
+// deposit handles POST dcann/grants, with which a holder uploads a signed grant.
 func (h *handlers) deposit(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
@@ -274,7 +273,7 @@ func (h *handlers) deposit(c *call) error {
 	return c.writeJSON(http.StatusCreated, answer)
 }
 
-// deleteGrant answers DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
+// deleteGrant handles DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
 func (h *handlers) deleteGrant(c *call, text string) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
@@ -296,7 +295,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	return c.writeJSON(http.StatusOK, vault.Receipted{Receipt: receipt})
 }
 
-// listReceipts answers GET dcann/receipts with one page. An empty page marks the end of the list.
+// listReceipts handles GET dcann/receipts, and returns one page. An empty page marks the end of the list.
 func (h *handlers) listReceipts(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
@@ -346,7 +345,8 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 	return grants.ReceiptQuery{After: after, Backwards: query.Has("before"), Before: int64(before), Limit: limit}, nil
 }
 
-// listNews answers GET dcann/news: a company's new receipts, and the file changes under its grants.
+// listGrantFeed handles GET dcann/news, the grant feed. It returns a company's new receipts, and the file changes under its
+// grants.
 func (h *handlers) listNews(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeGrantee)
 	if err != nil {
@@ -370,7 +370,7 @@ func (h *handlers) listNews(c *call) error {
 	return c.writeJSON(http.StatusOK, news)
 }
 
-// listDeleted answers GET dcann/deleted.
+// listDeleted handles GET dcann/deleted.
 func (h *handlers) listDeleted(c *call) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -389,7 +389,7 @@ func (h *handlers) listDeleted(c *call) error {
 	return c.writeJSON(http.StatusOK, l)
 }
 
-// undelete answers POST dcann/deleted/{id}.
+// undelete handles POST dcann/deleted/{id}.
 func (h *handlers) undelete(c *call, id string) error {
 	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each refusal carries the header that HTTP or OAuth prescribes for it. A case without a session in "as" sends no token
-// of its own. Alice's a.txt has five bytes, and her quota is ten.
+// Each error response carries the header that HTTP or OAuth prescribes for it. A case whose field "as" is nil sends no session
+// token. Alice's a.txt has five bytes, and her quota is ten.
 func TestHeadersOfRefusals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
@@ -114,7 +114,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantValue:  bearer,
 				wantText:   "quota",
 			},
-			// A range beyond the end gets the file's size, for the holder and for the shop.
+			// A range beyond the end returns the file's size, for the holder and for the shop.
 			{
 				as:         s.holder(),
 				method:     "GET",
@@ -201,7 +201,7 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 			t.Errorf("got the headers %v, want Retry-After", answer.Header)
 		}
 
-		// The client's error leads the operator to the line with the cause.
+		// The request ID in the client's error leads the operator to the log line with the cause.
 		refusal, _ := errors.AsType[*grant.Error](s.read(s.holder()))
 		s.notContains(refusal.Error(), refusal.RequestID)
 		line := regexp.MustCompile(`route=data request_id=` + refusal.RequestID + ` .*secret.internal`)

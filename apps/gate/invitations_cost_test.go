@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 )
 
-// costScene is a gate with a list of accounts, whose upstream counts its requests.
+// costScene has a gate whose upstream counts requests, and a list of accounts to invite.
 type costScene struct {
 	*scene
 	list               []gate.InvitationRequest
@@ -19,7 +19,7 @@ type costScene struct {
 
 const costAccounts = 40
 
-// newCostScene names each account's folder by a format with its number.
+// newCostScene returns a costScene in which account i has the folder fmt.Sprintf(format, i).
 func newCostScene(t *testing.T, format string) *costScene {
 	s := &costScene{}
 	var folders []string
@@ -39,7 +39,7 @@ func newCostScene(t *testing.T, format string) *costScene {
 	return s
 }
 
-// run sends the list, and counts from zero.
+// run resets the request counters, and invites all accounts in the list.
 func (s *costScene) run() []gate.Invited {
 	s.requests.Store(0)
 	s.listings.Store(0)

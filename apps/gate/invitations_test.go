@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// foldersWithFile returns a directory in which each of these folders has old.txt, with the folder's name as its content.
+// foldersWithFile returns a directory with the given folders. Each contains old.txt, whose content is the folder's name.
 func foldersWithFile(t testing.TB, folders ...string) string {
 	root := t.TempDir()
 	for _, folder := range folders {
@@ -42,7 +42,7 @@ func requestFor(account string, folders ...string) gate.InvitationRequest {
 	return r
 }
 
-// inviteList sends requests as a new run of a list.
+// inviteList sends the requests as one batch, with a new run ID.
 func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.Invited {
 	batch := gate.InvitationBatch{Requests: requests, Valid: day, Run: rows.RandomName()}
 	return must(s.vault.Gate.Customers().InviteAll(s.Context(), batch))
@@ -86,7 +86,7 @@ func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 			{requestFor("two\nlines", "a/3"), "expected one line"},
 			{noClass, "needs a class"},
 			{wrongClass, "there is no such"},
-			{requestFor("3", "a/3", "a/2"), ""}, // no refused row has reserved anything
+			{requestFor("3", "a/3", "a/2"), ""}, // the rejected rows above have not reserved their folders
 		}
 		var requests []gate.InvitationRequest
 		for _, row := range list {
@@ -156,7 +156,7 @@ func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
 		s.noError(customers.Change(t.Context(), s.alice.ID, func(p *gate.Profile) { p.Plan = "plus" }))
 		code := s.inviteTo("Anna Berg", folders...).Code
 
-		// Alice is a customer already, and her passport uses the id "files".
+		// Alice is already a customer, and her passport already uses the strand id "files".
 		places := must(s.redeem(s.alice, code, "files"))
 		s.equal("ids", places[0].ID+" "+places[1].ID, "files-2 files-3")
 		s.equal("profile", s.customer().Profile, gate.Profile{Label: "Anna Berg", Plan: "plus"})
@@ -166,7 +166,7 @@ func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
 		}
 		s.notContains(s.path, "anna")
 
-		// Only she can repeat it, and that does not undo what the provider has done since.
+		// Only Alice can redeem the code again, and doing so does not undo the provider's later changes.
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.Passport(), code)))
 		s.noError(s.vault.Gate.UnassignPlace(t.Context(), "a/1"))
 		again := must(s.redeem(s.alice, code, "files", "files-3"))
@@ -180,7 +180,8 @@ func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
 	})
 }
 
-// A wallet of 0.21.0 sends each code with its request for a place. This gate requires no invitations.
+// A 0.21.0 wallet sends any invitation code with its request to create a folder. The gate must reject a code that carries folders
+// there, even though this gate does not require invitations.
 func TestCodeWithFoldersIsNeverIgnored(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
@@ -195,10 +196,10 @@ func TestCodeWithFoldersIsNeverIgnored(t *testing.T) {
 			}
 		}
 
-		// A gate of 0.21.0 reads this row as a time, and fails the request if it cannot.
+		// A 0.21.0 gate decodes an invitation row as a time. That must fail for this row, so that such a gate fails the request.
 		s.contains(errOf(rows.Page[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
 
-		// Today's wallets keep the code from another vault.
+		// A current wallet does not send the code to a different vault.
 		other := s.Vault(nil)
 		session := bob.At(other)
 		other.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
@@ -226,7 +227,8 @@ func TestCodeWorksOnceAtTwoGates(t *testing.T) {
 	})
 }
 
-// checkCodeWorksOnce invites several accounts to one folder at once, and lets several passports redeem the code at once.
+// checkCodeWorksOnce concurrently invites several accounts to one folder, and then lets several passports concurrently redeem the
+// code. Exactly one invitation and one redemption must succeed.
 func checkCodeWorksOnce(s *scene, folder string) {
 	var all sync.WaitGroup
 	codes := make(chan string, 8)
@@ -303,7 +305,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
 	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().RedeemedBy(ctx, early.ID)), s.alice.ID)
 
-	if loss == "restore without journal" { // any code may have been used, so a rerun replaces them
+	if loss == "restore without journal" { // any code may have been used, so all must be reissued
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))
 		open = s.inviteTo("2", "a/2")
 	} else {
@@ -326,7 +328,7 @@ func TestCodeWithFoldersWaitsForEachJournal(t *testing.T) {
 		s.checkForRollback()
 		rollBack := s.snapshot()
 
-		// The second gate has the redemption in its journal, and is down after the rollback.
+		// Only the second gate's journal records the redemption, and that gate is down after the rollback.
 		must(s.redeem(s.Passport(), used.Code))
 		s.noError(second.Close())
 		s.routeTo(first)

@@ -26,7 +26,7 @@ const (
 	otherURL = "https://dav.example/"
 )
 
-// movingVault has a gate that all three hosts lead to, and a grant.
+// movingVault has one grant, and a gate that is reachable at oldURL, newURL and otherURL.
 type movingVault struct {
 	*scene
 	given *grant.Grant
@@ -37,7 +37,7 @@ func newMovingVault(t *testing.T, endpoint string) *movingVault {
 	s.given = s.giveGrant(nil)
 	for _, host := range []string{"old.example", "new.example", "dav.example"} {
 		s.Site(host, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat)) // clients set their clocks by it
+			w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat)) // clients set their clocks from this header
 			s.vault.Gate.ServeHTTP(w, r)
 		}))
 	}
@@ -54,14 +54,15 @@ func endpointsAt(urls ...string) (endpoints []registry.Endpoint) {
 	return endpoints
 }
 
-// list publishes the provider's endpoints. The gate's cached record stays.
+// list publishes the provider's endpoints in the registry. It does not refresh the gate's cached record.
 func (s *movingVault) list(urls ...string) {
-	time.Sleep(time.Second) // virtual
+	time.Sleep(time.Second) // virtual time
 	s.vault.Endpoints = endpointsAt(urls...)
 	s.vault.Update()
 }
 
-// sessionAt is the session of a client in whose record endpoint is the first. It checks the issuer and the token's locations.
+// sessionAt returns the session of a client that sees endpoint as the provider's first endpoint. The client checks the issuer and
+// the token's locations.
 func (s *movingVault) sessionAt(endpoint string) (*vault.Session, error) {
 	g, err := vault.Discover(s.Context(), s.vault.ID, &registry.Record{Endpoints: endpointsAt(endpoint)}, s.Transport)
 	if err != nil {
@@ -78,7 +79,7 @@ func (s *movingVault) readAt(endpoint string) error {
 	return s.read(session)
 }
 
-// tokenStatus asks for a token without discovery.
+// tokenStatus requests a token without discovery, and returns the HTTP status.
 func (s *movingVault) tokenStatus(endpoint, audience string) int {
 	form := url.Values{
 		"grant_type":            {"client_credentials"},
@@ -99,7 +100,7 @@ func TestNewURLRefusesNobody(t *testing.T) {
 		"a shorter path": {oldURL + "v1/", oldURL},
 	}
 
-	// Each of these can be the first request that tells a gate of the move.
+	// Each of these can be the first request from which a gate learns of its new URL.
 	firstRequests := map[string]func(*movingVault, string){
 		"metadata": func(s *movingVault, to string) { s.noError(s.readAt(to)) },
 		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },
@@ -144,7 +145,7 @@ func TestFormerURLEnds(t *testing.T) {
 				s := newMovingVault(t, oldURL)
 				s.list(newURL, oldURL)
 				s.Pass(23 * time.Hour)
-				s.list(newURL, otherURL, oldURL) // does not begin the day anew
+				s.list(newURL, otherURL, oldURL) // does not restart the old URL's one-day grace period
 				s.noError(s.readAt(oldURL))
 
 				end(s)
@@ -195,7 +196,7 @@ func TestGateLogsChangesOfItsProvider(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(file, nil)) })
 		expectOnce := func(want string) {
 			t.Helper()
-			time.Sleep(2 * time.Minute) // virtual; the gate's cached record expires
+			time.Sleep(2 * time.Minute) // virtual time, until the gate's cached record expires
 			if log := string(must(os.ReadFile(path))); strings.Count(log, want) != 1 {
 				t.Errorf("got the log\n%s\nwant one line with %s", log, want)
 			}
@@ -217,7 +218,7 @@ func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
 			t.Helper()
 			s.Pass(after)
 			s.Refresh()
-			time.Sleep(10 * time.Second) // virtual: the gate looks at its provider every 5 s
+			time.Sleep(10 * time.Second) // virtual time: the gate checks its provider's record every 5 s
 			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)
 		}
 

@@ -29,7 +29,7 @@ import (
 // Each gate appends revocations, deletions and the like to a journal, a file outside its store. If the store is rolled back, as
 // by a restore or a failover, the gate replays its journal so that none of them is undone.
 
-// faultyRows is a store that can be rolled back to a snapshot, and can be full.
+// faultyRows is a store that a test can roll back to a snapshot, or make full.
 type faultyRows struct {
 	storage.Rows
 	mu    sync.RWMutex
@@ -64,10 +64,10 @@ func (fullTx) Put(string, []byte) error { return storage.ErrFull }
 type journalScene struct {
 	*scene
 	rows *faultyRows
-	dir  string // of the journals
+	dir  string // the directory that holds the journals
 }
 
-// newJournalScene is for a test on synctest's clock. behind is the upstream server with the files, or nil.
+// newJournalScene returns a journalScene that runs on synctest's clock. behind is the upstream that stores the files, or nil.
 func newJournalScene(t *testing.T, behind *upstream.Vault) *journalScene {
 	return journalSceneIn(gatetest.InBubble(t), behind)
 }
@@ -96,7 +96,7 @@ func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
 	return g
 }
 
-// The arguments of rollBack: whether the store reports a new connection, as it does after a failover.
+// Arguments for rollBack. They set whether the store reports a new connection, as it does after a failover.
 const (
 	withReconnect    = true
 	withoutReconnect = false
@@ -137,15 +137,15 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 	}
 }
 
-// checkForRollback makes the gate compare the store with its journal now. It then advances the clock, because a gate refuses
-// client assertions from the second of a rollback.
+// checkForRollback makes the gate compare the store with its journal immediately. It then advances the clock, because a gate
+// rejects client assertions issued in the same second as a rollback.
 func (s *journalScene) checkForRollback() {
 	s.Helper()
 	s.noError(s.vault.Gate.Checks(s.Context()).Err())
 	s.Pass(3 * time.Second)
 }
 
-// signedIn returns a session that has its token already.
+// signedIn makes the session fetch its token, and returns the session.
 func (s *scene) signedIn(as *vault.Session) *vault.Session {
 	must(as.Token(s.Context()))
 	return as
@@ -154,7 +154,7 @@ func (s *scene) signedIn(as *vault.Session) *vault.Session {
 // lostSpans returns the periods for which the gate tells Alice that writes may be lost.
 func (s *scene) lostSpans() []vault.Span { return must(s.holder().Holder(s.Context())).Lost }
 
-// fileNames returns the names of Alice's files, with spaces between.
+// fileNames returns the names of Alice's files, separated by spaces.
 func (s *scene) fileNames() string {
 	var names []string
 	for _, f := range must(s.holder().Files(s.Context(), s.path)) {
@@ -163,7 +163,7 @@ func (s *scene) fileNames() string {
 	return strings.Join(names, " ")
 }
 
-// undelete restores the newest deleted version of a file, or a deleted place if name is empty.
+// undelete restores the newest deleted version of a file, or a deleted folder if name is empty.
 func (s *scene) undelete(name string) {
 	s.Helper()
 	for _, d := range slices.Backward(must(s.holder().Deleted(s.Context()))) {
@@ -242,7 +242,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 
 func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		// The rollback is detected even without "a.seen", in which the gate notes the store's last state.
+		// The rollback is detected even without the marker file "a.seen", in which the gate records the store's last state.
 		for _, without := range []string{"", "a.seen"} {
 			s := newJournalScene(t, nil)
 			act, check := prepareAllEntryKinds(s.scene)
@@ -256,7 +256,7 @@ func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 
 			s.Pass(gate.KeepDeleted - time.Hour)
 			s.start("a")
-			s.Pass(2 * time.Hour) // a replayed delete can be undone for four fresh days
+			s.Pass(2 * time.Hour) // replaying a delete restarts its four days in the trash
 			check()
 		}
 	})
@@ -275,7 +275,7 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.Stores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
-		// The journal is passed twice, and each entry must count once. act has ended two grants, and made eight other
+		// The journal is passed twice, and each entry must be counted once. act has ended two grants, and made eight other
 		// changes.
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
 			gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(journal), bytes.NewReader(journal)}}))
@@ -297,7 +297,7 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 				s := newJournalScene(t, nil)
 				g := s.giveGrant(nil)
 				shop := s.shopSession(g)
-				s.noError(s.read(shop)) // so that the next read needs no update
+				s.noError(s.read(shop)) // stores the receipt, so that the next read needs no write
 				rollBack := s.snapshot()
 				must(s.holder().Revoke(t.Context(), g.Name))
 				rollBack(newConnection)
@@ -354,7 +354,7 @@ func TestRestartIsNotMistakenForRollback(t *testing.T) {
 		act, _ := prepareAllEntryKinds(s.scene)
 		act()
 		s.noError(s.put("deleted", "newer than its delete"))
-		s.rows.full.Store(true) // as after a crash, the store lacks the last note
+		s.rows.full.Store(true) // the final heartbeat cannot be stored, as in a crash
 		s.noError(s.vault.Gate.Close())
 		s.rows.full.Store(false)
 		s.noError(os.Remove(filepath.Join(s.dir, "a.seen")))
@@ -374,7 +374,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 		revoked, confirmed, waiting := s.giveGrant(nil), s.giveGrant(nil), s.giveGrant(nil)
 		s.noError(s.put("rewritten", "first"))
 
-		// Gate b takes a revocation and stops. Then the store is rolled back.
+		// Gate b handles a revocation and stops. Then the store is rolled back.
 		rollBack := s.snapshot()
 		must(s.holder().Revoke(ctx, revoked.Name))
 		s.noError(s.holder().Delete(ctx, s.path, "rewritten"))
@@ -384,7 +384,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 		rollBack(withReconnect)
 		s.checkForRollback()
 
-		// Gate a cannot know what b's journal has. It pauses each grant until the holder deposits it again.
+		// Gate a cannot know what b's journal contains, so it pauses each grant until the holder deposits it again.
 		s.wantReason(grant.Paused, s.read(s.shopSession(revoked)))
 		s.wantReason(grant.Paused, s.read(s.shopSession(waiting)))
 		s.equal("status", must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
@@ -432,7 +432,7 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 			s.routeTo(gates['a'])
 			remove("gone")
 
-			// Roll back, and replay the journals in this order.
+			// Roll back, and replay the journals in the order under test.
 			s.noError(gates['a'].Close())
 			s.noError(gates['b'].Close())
 			rollBack(withoutReconnect)
@@ -472,7 +472,7 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 				s.wantReason(vault.Full, s.read(shop))
 			}
 
-			// Once there is room, it is stored, so that other gates see it.
+			// Once the store has room, the revocation is stored, so that other gates see it.
 			s.rows.full.Store(false)
 			s.checkForRollback()
 			s.noError(s.start("b").Sweep(ctx))
@@ -503,7 +503,7 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	})
 }
 
-// Replaying the deletion of a place must spare files that were put on the upstream server since.
+// Replaying a folder's deletion must not delete files that were put on the upstream afterwards.
 func TestReplayDeletesNothingAtUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
@@ -535,7 +535,7 @@ func TestRevocationReceiptOfRetiredKeyIsSignedAgain(t *testing.T) {
 			s.wantReason(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))
 		}
 
-		// With the new key, the gate signs them again: at a repeated revocation, or when it lists the grants.
+		// With the new key, the gate re-signs the receipts when a revocation is repeated, or when it lists the grants.
 		s.vault.Config.Key = next.Key
 		s.vault.Serve(s.vault.Sibling())
 		again := must(s.holder().Revoke(ctx, asked.Name))

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A second gate knows the passport and the company only from the shared store. It asks a registry node that has not seen them
-// yet, and must not conclude that they are gone.
+// A second gate knows the passport and the company only from the shared store. It queries a registry node that has not seen them
+// yet, and must not conclude that they no longer exist.
 func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -33,7 +33,7 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 				g := s.giveGrant(nil)
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
-					// Only this record is answered by the lagging node. The new gate starts with an empty cache.
+					// The lagging node serves only this record. The new gate starts with an empty cache.
 					w.Fail(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.Sibling()
@@ -50,7 +50,7 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 						s.noError(err) // the listing looks up only holders
 					}
 
-					// With a current node again, the grant works.
+					// Once an up-to-date node responds, the grant works again.
 					w.Fail(id, nil)
 					s.noError(s.read(s.shopSession(g)))
 				}
@@ -59,7 +59,8 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 	}
 }
 
-// After a sale, a wallet signs for the new epoch while a gate still has the company's old record in its cache.
+// After a company is sold, a wallet signs a grant for its new epoch, while a gate still has the company's old record in its
+// cache.
 func TestCachedEpochDoesNotRefuseNewGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

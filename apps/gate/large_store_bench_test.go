@@ -21,19 +21,20 @@ import (
 	"github.com/dcann/dcann/apps/storage/dir"
 )
 
-// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has the thresholds.
+// These benchmarks alternate between two cases and compare them. Run them with -benchtime 1x. scripts/bench/README.md has the
+// thresholds.
 
-// costs has the measurements of one case, by unit.
+// costs holds the measurements of one case, keyed by unit.
 type costs map[string][]float64
 
-// exactProcessorTime is processorTime in microseconds, and not in ticks.
+// exactProcessorTime returns the process's CPU time like processorTime, but with microsecond resolution.
 func exactProcessorTime() time.Duration {
 	var u syscall.Rusage
 	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// measure runs work, and adds its costs.
+// measure runs work, and records its CPU time, wall time and allocations.
 func (c costs) measure(work func()) {
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -49,7 +50,7 @@ func (c costs) measure(work func()) {
 	c["allocated-KiB"] = append(c["allocated-KiB"], float64(after.TotalAlloc-before.TotalAlloc)/1024)
 }
 
-// reportRatios reports the medians of the first case, and those of the second as multiples of them.
+// reportRatios reports the first case's medians, and the ratio of the second case's medians to them.
 func reportRatios(b *testing.B, cases [2]costs) {
 	median := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	for unit, base := range cases[0] {
@@ -58,11 +59,12 @@ func reportRatios(b *testing.B, cases [2]costs) {
 	}
 }
 
-// oldVault is a stopped gate with a backup. Its journal has deletions by all customers, and erases one in a thousand.
+// oldVault is a stopped gate with a backup and a long journal. The journal records deletions by all customers, and the erasure of
+// one customer in a thousand.
 type oldVault struct {
 	*scene
 	backup []byte
-	erased int // customers
+	erased int // the number of erased customers
 }
 
 func newOldVault(b *testing.B, customers, deletions int) oldVault {
@@ -89,7 +91,7 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	return oldVault{s, backup.Bytes(), erased}
 }
 
-// restore returns the path of a new store with the backup and the journal.
+// restore restores the backup and the journal into a new store, and returns the store's path.
 func (v oldVault) restore() string {
 	path := filepath.Join(v.TempDir(), "rows")
 	rows := must(boltdb.Open(path))
@@ -102,7 +104,7 @@ func (v oldVault) restore() string {
 	return path
 }
 
-// BenchmarkOldGateRestore compares the restores of two vaults, of which one is ten times as large.
+// BenchmarkOldGateRestore compares the cost of restoring a vault with that of restoring a vault ten times as large.
 func BenchmarkOldGateRestore(b *testing.B) {
 	customers := benchSize(10_000, 100)
 	vaults := [2]oldVault{newOldVault(b, customers, 10*customers), newOldVault(b, 10*customers, 100*customers)}
@@ -164,7 +166,7 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 	return s.vault.Gate
 }
 
-// BenchmarkOldGateErase compares the calls of "dcann gate customer erase" at gates with 5,000 and 500,000 files.
+// BenchmarkOldGateErase compares the cost of "dcann gate customer erase" at gates with 5,000 and 500,000 files.
 func BenchmarkOldGateErase(b *testing.B) {
 	gates := [2]*gate.Gate{vaultWithFiles(b, benchSize(5000, 1000)), vaultWithFiles(b, benchSize(500_000, 2000))}
 	cases := [2]costs{{}, {}}

@@ -47,8 +47,8 @@ func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) 
 	return r.Reader.Scan(prefix, after, fn)
 }
 
-// inPacedPass reports whether the caller is background work, such as the month's metering. That begins at any time after a start,
-// and does not delay it.
+// inPacedPass reports whether the caller is a background scan, such as the monthly metering. Such scans begin at an arbitrary
+// time after startup and do not delay it, so the tests do not count them.
 func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal/storewalk.")) }
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
@@ -57,7 +57,7 @@ func onDirectory(t *testing.T) storeScene {
 	return storeSceneIn(w, w.Stores)
 }
 
-// scansAtStart starts the gate, and returns how often it has walked through the accounts.
+// scansAtStart starts the gate, and returns how many times it scanned the accounts.
 func (s storeScene) scansAtStart(c gate.Config) int64 {
 	counter := &scanCounter{Rows: c.Rows}
 	c.Rows = counter
@@ -70,7 +70,7 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		copyOf func(journal string) string // what the restore gets
+		copyOf func(journal string) string // returns the journal that the restore is given
 		scans  int64
 	}{
 		"the same journal": {strings.Clone, 0},
@@ -170,8 +170,8 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		s.equal("stored files", s.storedFiles(), "another's orphan orphan orphan")
 		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 3)
 
-		// Alice joins again before the pass.
-		blobs.listings.Store(0) // storedFiles has listed them
+		// Alice joins again before the background scan.
+		blobs.listings.Store(0) // do not count the listing made by storedFiles
 		s.noError(s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
 		time.Sleep(2 * time.Minute)
 		s.equal("blob listings", blobs.listings.Load(), int64(1))
@@ -190,7 +190,7 @@ func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
 		erased := gate.CustomerID(0)
 		s.noError(c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
 
-		// Schedule the two overdue jobs with which an earlier release ended an erase.
+		// Schedule the two jobs that an earlier release used to finish an erase. Both are overdue.
 		s.noError(c.Rows.Update(t.Context(), func(tx storage.Tx) error {
 			const due = "d/00000000000001/"
 			value := must(cbor.Marshal(true))
@@ -211,7 +211,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 	return b.Blobs.Open(ctx, name)
 }
 
-// The vault has 122 files: a.txt, cut, and 120 more. At a second each, 64 workers need two seconds.
+// The vault has 122 files: a.txt, cut, and 120 more. Each takes a second to open, so 64 workers need two seconds.
 func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
@@ -223,7 +223,7 @@ func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 		s.noError(g.StopBackground(ctx))
 		s.noError(g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
 
-		// The scrub chooses its number of workers by the size of the vault.
+		// Fake a huge vault, because the integrity check scales its number of workers with the vault's size.
 		s.noError(g.SetHeldFiles(ctx, s.alice.ID, 1e9))
 
 		began := time.Now()

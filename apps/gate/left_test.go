@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// leave takes Alice's strand out of her passport without telling the gate, as a move from a dead vault does.
+// leave removes Alice's strand from her passport without telling the gate, as a move away from an unreachable vault does.
 func (s *scene) leave() {
 	s.alice.Strands = []registry.Digest{}
 	s.alice.Update()
@@ -48,7 +48,7 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 		must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
 		check()
 
-		// A replay asks no registry, and must come to the same result.
+		// A journal replay must reach the same result, although it does not query the registry.
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
 		s.vault.Config.Blobs = nil
@@ -56,7 +56,7 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 		check()
 
-		// The grant never works again, and its company can give it up.
+		// The grant never works again, and its company can revoke it.
 		s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 		s.wantReason(grant.StrandGone, errOf(s.holder().Deposit(ctx, left)))
 		must(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(ctx, left.Name))
@@ -64,13 +64,14 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 	})
 }
 
-// removals has each way in which a provider removes Alice's place.
+// removals lists the ways in which a provider can remove Alice's folder.
 var removals = map[string]func(*scene) error{
 	"place remove":   func(s *scene) error { return s.vault.Gate.RemovePlace(s.Context(), s.path) },
 	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.Customers().Erase(s.Context(), s.alice.ID)) },
 }
 
-// whereabouts has what Alice may have done before a removal, with the reason that her grant's company must get.
+// whereabouts lists what Alice may have done before her folder is removed, each with the error reason that the shop must then get
+// for her grant.
 var whereabouts = map[string]struct {
 	act  func(*scene)
 	want grant.Reason
@@ -218,7 +219,8 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 	})
 }
 
-// Waiting helps only in an outage. Without a proof, the grants are stopped, because a revocation would make companies delete.
+// An erase waits only while the registry is unreachable. If the registry responds without a valid proof, the erase stops the
+// grants instead of revoking them, because a revocation would make companies delete their data.
 func TestEraseEndsOnceTheRegistryResponds(t *testing.T) {
 	loseChange := func(s *scene) {
 		backup := s.Backup()

@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Alias returns the hash that stands for a passport in a gate's log and journal, which outlive an erased customer.
+// Alias returns the hash that replaces a passport ID in the server log and the revocation journal, because both are kept after a
+// customer is erased.
 func Alias(passport registry.ID) string { return rows.PassportAlias(passport) }
 
-// aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
+// aliasHandler is a slog.Handler that replaces DIDs in the attributes "error" and "row" with their aliases.
 type aliasHandler struct {
 	slog.Handler
-	provider registry.ID // is not replaced
+	provider registry.ID // the one DID that is not replaced
 }
 
 var identifierPattern = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]+`)

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has a provider's consent to the losses that the startup checks find (startup_check.go).
+// This file handles the operator's acceptance of data loss (Config.AcceptLoss). The startup checks in startup_check.go detect the
+// losses.
 
 // The parts of a gate's data, for Config.LostParts.
 const (
@@ -20,19 +21,20 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long a consent can be used. A store remembers the consents that were used, but not if it is lost itself.
+// consentLife is how long Config.AcceptLoss stays valid. The store records each use, but that record disappears if the store
+// itself is lost.
 const consentLife = 24 * time.Hour
 
-// usedConsents is the row rows.KeyConsents: for each part, the time of the last consent to its loss, in Unix seconds.
+// usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.
 type usedConsents map[string]int64
 
-// consent is Config.AcceptLoss with its parts. The zero value accepts nothing.
+// consent is the operator's acceptance of data loss: Config.AcceptLoss and Config.LostParts. The zero value accepts nothing.
 type consent struct {
 	at    time.Time
 	parts []string
 }
 
-// readConsent returns the consent in c, unless that has expired or was used by an earlier start.
+// readConsent returns the consent in c, or the zero value if it has expired or was used by an earlier start.
 func readConsent(ctx context.Context, s rows.Store, c Config) (consent, error) {
 	if c.Resolver.Now().Sub(c.AcceptLoss) > consentLife {
 		return consent{}, nil
@@ -50,7 +52,8 @@ func readConsent(ctx context.Context, s rows.Store, c Config) (consent, error) {
 	return consent{c.AcceptLoss, c.LostParts}, nil
 }
 
-// check returns an error that reports all losses, unless the consent covers each of them. A consent without parts covers one.
+// check returns an error that reports all losses, unless the consent covers each of them. A consent that names no parts applies
+// only if there is exactly one loss.
 func (c *consent) check(now time.Time, losses []rollback.Loss) error {
 	if !c.at.IsZero() && c.parts == nil && len(losses) == 1 {
 		c.parts = []string{losses[0].Part}
@@ -63,7 +66,8 @@ func (c *consent) check(now time.Time, losses []rollback.Loss) error {
 	return nil
 }
 
-// use records the consent in the store. From then on, the checks skip the files from before an accepted loss of files.
+// use records in the store that the consent has been used. If it accepts a loss of files, later startup checks skip the files
+// written before that loss.
 func (c consent) use(ctx context.Context, s rows.Store) error {
 	if len(c.parts) == 0 {
 		return nil
@@ -84,22 +88,23 @@ func (c consent) use(ctx context.Context, s rows.Store) error {
 	})
 }
 
-// AcceptedJournalLoss returns the time of the last consent to a loss of the journal's entries.
+// AcceptedJournalLoss returns the Config.AcceptLoss time with which the operator last accepted a loss of journal entries.
 func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
 	var used usedConsents
 	_, err := g.store.Read(ctx, rows.KeyConsents, &used)
 	return time.Unix(used[PartJournal], 0), err
 }
 
-// HoldGrants is for a gate that may have lost revocations. It fails Ready and each access under a grant, until the gate is
-// restarted. Holders are still served.
+// SuspendGrants makes Checks fail and rejects every access under a grant, until the gate is restarted. Call it if the gate may
+// have lost revocations. Holders are still served.
 func (g *Gate) HoldGrants(cause string) {
 	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
 	g.access.Held.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
 	g.held.Store(new(rollback.WrongStore(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})))
 }
 
-// Held returns the cause of HoldGrants with the flag that accepts the loss, or nil.
+// CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and the flag that accepts the
+// loss.
 func (g *Gate) Held() error {
 	if held := g.held.Load(); held != nil {
 		return *held

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A restore loses the grants that are newer than its backup, and the journal has only the names of those that have ended.
-// Their grantee must still learn of the end, and nobody else may.
+// A restore loses the grants that are newer than its backup. For those that have ended, the journal records only their names. A
+// grant's company must still be able to learn that it has ended, but no one else may.
 func TestGranteeLearnsEndOfLostGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -40,7 +40,7 @@ func TestGranteeLearnsEndOfLostGrant(t *testing.T) {
 		last := renew(replaced)
 		must(s.holder().Revoke(ctx, last.Name))
 
-		// A gate cannot check a successor at another provider, so it may have the name of any grant.
+		// A gate cannot verify a successor at another provider, so a holder can claim any grant's name for it.
 		elsewhere := *revoked
 		elsewhere.Aud = s.shop.ID
 		must(s.holder().Replace(ctx, movedAway.Name, &elsewhere))

@@ -11,12 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// move sends one step of a move between vaults, for Alice's place "purchases".
+// move sends one step of a move between vaults, for Alice's folder "purchases".
 func (s *scene) move(r vault.PlaceRequest) (vault.Place, error) {
 	return s.holder().Move(s.Context(), "purchases", r)
 }
 
-// freeze announces that the place is moving away, which makes it read-only.
+// freeze announces that the folder is moving away, which makes it read-only.
 func (s *scene) freeze() {
 	s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop.ID, Path: "s/new"}, Freeze: true})))
 }
@@ -29,15 +29,15 @@ func (f lastByte) Read(p []byte) (int, error) {
 	return copy(p, "!"), io.EOF
 }
 
-// A place is a holder's folder. While it is frozen for a move, reads work, but all writes fail, even uploads that have
-// already begun. Only the initial file a.txt remains.
+// While a folder is frozen for a move, reads work, but all writes fail, even uploads that have already begun. Only the initial
+// file a.txt remains.
 func TestFrozenPlaceTakesNoWrites(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		ctx := s.Context()
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
 
-		// slow returns an upload that freezes the place before its last byte. It is so large that the client sends the body only
-		// once the gate has admitted the upload.
+		// slow returns an upload that freezes the folder before its last byte. The upload is large enough that the client sends
+		// the body only after the gate has admitted the request.
 		slow := func() vault.Upload {
 			const size = 1<<20 + 1
 			return vault.Upload{Body: io.MultiReader(io.LimitReader(zeroes{}, size), lastByte(s.freeze)), Size: size + 1}
@@ -49,19 +49,19 @@ func TestFrozenPlaceTakesNoWrites(t *testing.T) {
 		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, textUpload("order"))))
 		s.noError(s.read(shop))
 
-		// After a cancelled move, a company's upload is caught in the same way.
+		// Cancel the move, and check that freezing again also aborts a company's running upload.
 		s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, Cancel: true})))
 		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, slow())))
 		s.equal("listed files", len(must(s.holder().Files(ctx, s.path))), 1)
 
-		// Adding or editing the strand unfreezes the place too.
+		// Adding or editing the strand unfreezes the folder too.
 		s.equal("path", must(s.holder().Place(ctx, "purchases", "")).To.Path, "s/new")
 		s.noError(s.put("b.txt", "b"))
 		s.freeze()
 		s.noError(errOf(s.holder().Disclose(ctx, "purchases", s.strand.Text)))
 		s.noError(s.holder().Delete(ctx, s.path, "b.txt"))
 
-		// Only a gate with its own files has a trash.
+		// Only a gate without an upstream has a trash.
 		if deleted := must(s.holder().Deleted(ctx)); deleted != nil {
 			s.freeze()
 			s.wantReason(vault.Moving, s.holder().Undelete(ctx, deleted[0].ID))
@@ -90,19 +90,19 @@ func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
 			return s.holder().Move(t.Context(), "health", vault.PlaceRequest{From: from, Room: room})
 		}
 
-		// Alice has one file of five bytes here already. A refused move creates no place.
+		// Alice already has one file of five bytes here. A rejected move creates no folder.
 		s.wantReason(vault.Quota, errOf(ask(vault.Room{Files: 10})))
 		s.wantReason(vault.Quota, errOf(ask(vault.Room{Bytes: 96})))
 		s.wantReason(vault.TooLarge, errOf(ask(vault.Room{Bytes: 60, Largest: 51})))
 		s.equal("places", len(must(s.holder().Places(t.Context()))), 1)
 
-		// A move that just fits gets a place, which is not swept although it stays empty.
+		// A move that just fits gets a folder, which Sweep keeps even though it stays empty.
 		place := must(ask(vault.Room{Files: 9, Bytes: 95, Largest: 50}))
 		s.Pass(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("from", must(s.holder().Move(t.Context(), "health", vault.PlaceRequest{Path: place.Path, Arrived: true})).From, from)
 
-		// Incomplete or contradictory requests.
+		// Incomplete or contradictory requests are rejected.
 		for _, wrong := range []vault.PlaceRequest{
 			{Cancel: true},
 			{Path: s.path},
@@ -116,7 +116,7 @@ func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
 			s.wantReason(vault.Invalid, errOf(s.move(wrong)))
 		}
 
-		// The path of another place, and another holder's place.
+		// A request is rejected if its path belongs to another folder, or to another holder.
 		s.wantReason(grant.NotYours, errOf(s.move(vault.PlaceRequest{Path: place.Path, Cancel: true})))
 		s.wantReason(grant.NotYours, errOf(s.Passport().At(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
 	})
@@ -132,7 +132,7 @@ func TestOnlyItsHolderReadsADeletedFile(t *testing.T) {
 		s.wantReason(vault.WrongScope, errOf(shop.GetDeleted(ctx, id)))
 		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).GetDeleted(ctx, id)))
 
-		// The file stays readable after its place is deleted. The deleted place itself has no content.
+		// The file stays readable after its folder is deleted. The deleted folder itself has no content.
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		_, content := s.send(s.holder(), "GET", vault.PathDeleted+"/"+id, "")
 		s.equal("deleted content", content, "hello")

@@ -29,7 +29,7 @@ func subscribed(c *grant.Content) {
 	c.Since = "2026-01"
 }
 
-// grantee returns the shop's session for its own receipts and change feed.
+// grantee returns the shop's session with the scope "grantee", which reads its receipts and its grant feed.
 func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
@@ -54,7 +54,8 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 	return s
 }
 
-// counts returns a function that polls the change feed. That returns the total count of changes of each grant that has new ones.
+// counts returns a function that polls the grant feed. Each poll returns the total change count of every grant that has new
+// changes.
 func (s *scene) counts() func() string {
 	var after string
 	return func() string {
@@ -70,8 +71,8 @@ func (s *scene) counts() func() string {
 	}
 }
 
-// The gate posts a notice to a company when the holder gives or revokes its grant, or changes a subscribed file. With
-// NoNotices set (off), it posts none.
+// The gate posts a notice to a company when the holder deposits or revokes the company's grant, or changes a subscribed file.
+// With NoNotices set, it posts none.
 func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
@@ -98,14 +99,14 @@ func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 			other := s.giveGrant(nil)
 			noticed(true)
 
-			// The company's own actions, and a file outside its grant.
+			// No notice for the company's own actions, or for a file outside its grant.
 			s.noError(s.read(s.shopSession(other)))
 			must(s.grantee().Revoke(t.Context(), other.Name))
 			s.noError(s.put("purchase/2025-12.a.ndjson", "{}"))
 			s.noError(s.vault.Gate.CountChanges(t.Context()))
 			noticed(false)
 
-			// A file inside the grant, and the holder's revocation.
+			// A notice for a file inside the grant, and for the holder's revocation.
 			s.noError(s.put("address/current.ndjson", "{}"))
 			noticed(true)
 			must(s.holder().Revoke(t.Context(), g.Name))
@@ -133,8 +134,8 @@ func TestSilentCompanyDelaysNoRevocation(t *testing.T) {
 	})
 }
 
-// The feed has a running total of changes for each subscribed grant. "[4]" is one grant with four changes so far, and
-// "[]" is a poll without news.
+// The feed has a running total of changes for each subscribed grant. "[4]" is one grant with four changes so far, and "[]" is a
+// poll with no new changes.
 func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		g := s.giveGrant(subscribed)
@@ -212,7 +213,7 @@ func TestChangeFeedCountsOnlyWhileGrantIsValid(t *testing.T) {
 		s.equal("counts during the outage", counts(), "[]")
 		s.World.Fail(s.shop.ID, nil)
 		s.Pass(time.Hour)
-		s.vault.Gate = s.vault.Sibling() // it has only the store
+		s.vault.Gate = s.vault.Sibling() // a new gate, with no state in memory
 		s.equal("counts after the outage", counts(), "[1]")
 	})
 }
@@ -240,7 +241,7 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 		s.wantReason(vault.Invalid, errOf(s.grantee().News(t.Context(), "yesterday")))
 		s.wantReason(vault.WrongScope, errOf(s.holder().News(t.Context(), "")))
 
-		// So does a cursor from before a restore.
+		// A cursor from before a restore also resets the feed.
 		s.restoreFrom(backup.Bytes())
 		receipts, _, resets := s.readNews(seen.Next)
 		s.equal("resets", resets, 1)
@@ -248,7 +249,8 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 	})
 }
 
-// readNews reads the shop's feed to its end. It returns the receipts' cursors, the next cursor, and how many pages said Reset.
+// readGrantFeed reads the shop's grant feed to its end. It returns the receipts' cursors, the next cursor, and the number of
+// pages that had Reset set.
 func (s *scene) readNews(after string) (receipts []string, next string, resets int) {
 	for {
 		news := must(s.grantee().News(s.Context(), after))
@@ -277,7 +279,7 @@ func (s *scene) restoreFrom(backup []byte) {
 func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		wait := func(d time.Duration) { // a restore reads the real clock, so Pass alone will not do
+		wait := func(d time.Duration) { // Pass alone is not enough, because a restore reads time.Now
 			time.Sleep(d)
 			s.Pass(0)
 		}
@@ -329,14 +331,14 @@ func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
 			_, _, resets = s.readNews(next)
 			s.equal("later resets for a cursor "+name, resets, 0)
 
-			// A client that does not opt in gets everything. Session.News always opts in.
+			// A client that does not send rewind=short gets the whole feed again. Session.News always sends it.
 			_, body := s.send(s.grantee(), http.MethodGet, vault.PathNews+"?after="+c.after, "")
 			var page vault.News
 			s.noError(json.Unmarshal([]byte(body), &page))
 			s.equal("full rewind for a cursor "+name, fmt.Sprint(page.Reset, len(page.Receipts)), fmt.Sprint(true, len(now)))
 		}
 
-		// A client would take receipts in a page with Reset for the first of their grants.
+		// A page with Reset must have no receipts, because a client would mistake them for the first receipts of their grants.
 		s.equal("receipts beside Reset", len(must(s.grantee().News(t.Context(), ahead)).Receipts), 0)
 	})
 }
@@ -353,7 +355,7 @@ func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
 		again, after, resets := s.readNews(after)
 		s.equal("receipts and resets after a rollback", fmt.Sprint(len(again), resets), "0 1")
 
-		// The migration loses the receipt of a revocation after its backup.
+		// The migration loses the receipt of a revocation that happens after its backup.
 		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "r" })
 		lastWritten, after, _ := s.readNews(after)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })

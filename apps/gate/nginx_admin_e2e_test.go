@@ -29,7 +29,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// selfSigned writes a certificate for loopback and its key to dir, and returns them.
+// selfSigned writes a self-signed loopback certificate and its key to dir, and returns them.
 func selfSigned(t *testing.T, dir, certFile, keyFile string) tls.Certificate {
 	public, private, _ := ed25519.GenerateKey(rand.Reader)
 	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
@@ -42,7 +42,7 @@ func selfSigned(t *testing.T, dir, certFile, keyFile string) tls.Certificate {
 	return must(tls.X509KeyPair(cert, key))
 }
 
-// The manual's proxy must pass the five calls of docs/apps/gate-admin.md, and nothing else.
+// The nginx configuration from the manual must forward the five calls in docs/apps/gate-admin.md, and nothing else.
 func TestSupportedAdminCallsBehindNginx(t *testing.T) {
 	storage := httptest.NewServer(webDAV(foldersWithFile(t, "accounts/4711")))
 	defer storage.Close()

@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// nginxOfTheManual returns the manual's configuration with the test's addresses, and a client's side of its TLS.
+// nginxOfTheManual returns the manual's nginx configuration with the test's addresses, and the TLS configuration for its clients.
 func nginxOfTheManual(t *testing.T, address, gate string) (string, *tls.Config) {
 	// Borrow the certificate of a test server.
 	source := httptest.NewTLSServer(nil)
@@ -70,7 +70,8 @@ func TestBehindNginx(t *testing.T) {
 			}
 
 			log := storagetest.NginxProxy(t, address, directives)
-			// Reuse no connection: nginx closes one whose body it has not read, even after it has promised keep-alive.
+			// Disable connection reuse: nginx closes a connection whose request body it has not read, even after promising
+			// keep-alive.
 			s.Transport = &http.Transport{
 				ExpectContinueTimeout: time.Minute,
 				MaxIdleConnsPerHost:   -1,

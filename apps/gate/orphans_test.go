@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An orphan is stored content that no row refers to, as is left when the rows are restored from an older backup.
-// TestStoreRules runs the check functions of this file on each kind of store.
+// An orphan is stored content that no row refers to, for example after the rows are restored from an older backup. TestStoreRules
+// runs this file's check functions on each kind of store.
 
-// storedFiles returns what is really stored, whatever the rows say: the contents of blobs, or the names at an upstream.
-// It leaves out the file that every place begins with.
+// storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
+// omits a.txt, which the scene puts in every folder.
 func (s storeScene) storedFiles() string {
 	var all []string
 	c := s.vault.Config
@@ -40,7 +40,8 @@ func (s storeScene) storedFiles() string {
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "hello" || text == "a.txt" }), " ")
 }
 
-// addPlaceWithFile gives a passport a new place with one file. The word is the place's id, the file's name and its content.
+// addFolderWithFile creates a folder with one file for a passport. word is used as the folder's id, the file's name and its
+// content.
 func (s storeScene) addPlaceWithFile(p gatetest.Passport, word string) (path string) {
 	path = must(p.At(s.vault).Place(s.Context(), word, "")).Path
 	s.noError(p.At(s.vault).Put(s.Context(), path, word, textUpload(word)))
@@ -122,7 +123,7 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.noError(g.Sweep(ctx))
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
-	// The remaining orphans are the one of unknown origin, and Bob's.
+	// Two orphans remain: the one of unknown origin, and Bob's.
 	bobOrphans := must(g.Orphans(ctx, bob.ID))
 	all := must(g.Orphans(ctx, ""))
 	s.equal("orphans of Bob", len(bobOrphans), 1)
@@ -132,7 +133,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.equal("traceable orphan", all[1], bobOrphans[0])
 }
 
-// checkReplayedEraseRemovesOrphans brings back both the rows and an orphan of an erased customer, who has joined again since.
+// checkReplayedEraseRemovesOrphans checks that a replayed erase removes the restored rows and an orphan of the erased customer,
+// but not the data that the customer stored after joining again.
 func checkReplayedEraseRemovesOrphans(s storeScene) {
 	ctx := s.Context()
 	backup := s.backup(false)
@@ -149,7 +151,8 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "again")
 }
 
-// The upstream server forbids all but Alice's folder. Her erase still works, and only the search for orphans does not.
+// The upstream denies access to everything except Alice's folder. Erasing Alice still works, and only the search for orphans
+// fails.
 func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()

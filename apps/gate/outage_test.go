@@ -23,7 +23,7 @@ import (
 )
 
 // auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record).
-// After a call of fail, the fault answers for that record instead.
+// After fail is called, the given fault writes the responses for that record instead.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper
@@ -34,7 +34,8 @@ type auditedTransport struct {
 	fault  transportFault
 }
 
-// transportFault is given the registry's present bundle without a cosignature, and the last one that had one.
+// transportFault writes a faulty response. present is the registry's current bundle without a cosignature, and last is the most
+// recent cosigned bundle.
 type transportFault func(w http.ResponseWriter, present, last []byte)
 
 func (a *auditedTransport) fail(record registry.ID, fault transportFault) {
@@ -79,8 +80,8 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 	}), transport
 }
 
-// Anything new needs a proof of the last 5 minutes, reading under a grant one of the last hour, and revoking one of
-// the last day.
+// During a registry outage, the age of the last proof limits what is allowed: 5 minutes for anything new, an hour for reading
+// under a grant, and a day for revoking.
 func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{
@@ -125,12 +126,12 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 				s.Pass(22 * time.Hour)
 				s.noError(errOf(s.holder().Revoke(s.Context(), early.Name)))
 
-				// After a day, not even that.
+				// After a day, revoking fails too.
 				s.Pass(2 * time.Hour)
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Revoke(s.Context(), late.Name)))
 
 				transport.fail("", nil)
-				s.Pass(6 * time.Minute) // the longest pause between tries
+				s.Pass(6 * time.Minute) // the gate's maximum backoff between lookups
 				s.noError(s.read(s.shopSession(read)))
 			})
 		})

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// dump returns configOfCopy with all rows of the gate's store, as a database's own tools copy them.
+// dump copies all rows of the gate's store, as a database dump would, and returns a Config for the copy, like configOfCopy.
 func (s storeScene) dump() gate.Config {
 	c := s.configOfCopy()
 	s.noError(s.vault.Config.Rows.Snapshot(s.Context(), func(from storage.Reader) error {
@@ -35,7 +35,7 @@ func (s storeScene) withNewJournal(c gate.Config) gate.Config {
 	return c
 }
 
-// withoutOwners removes the list of owners, which earlier releases do not write.
+// withoutOwners removes the store's list of owner gates, to simulate an earlier release that does not write it.
 func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 	s.noError(c.Rows.Update(s.Context(), func(tx storage.Tx) error {
 		must(tx.Get("!owners"))
@@ -56,7 +56,7 @@ func TestDumpLosesNoFile(t *testing.T) {
 		"earlier release": func(s storeScene) gate.Config { return s.withoutOwners(s.withNewJournal(s.dump())) },
 		"copied journal": func(s storeScene) gate.Config {
 			c := s.dump()
-			time.Sleep(21 * time.Second) // for a heartbeat, and a mark that names it
+			time.Sleep(21 * time.Second) // until the original has written newer heartbeats to its store and bucket
 			return c
 		},
 	} {
@@ -69,7 +69,8 @@ func TestDumpLosesNoFile(t *testing.T) {
 	}
 }
 
-// checkDumpLosesNoFile runs two gates on a copy of the database, in which a live file is due to be purged.
+// checkDumpLosesNoFile runs two gates on a dump of the database. The dump has a file due for purging that is live at the original
+// gate, so they must not delete it.
 func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	ctx := s.Context()
 	s.noError(s.put("undeleted", "undeleted"))
@@ -78,7 +79,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 	s.Pass(gate.KeepDeleted + day)
 
-	// Neither a restart nor a sibling makes a gate an owner.
+	// Neither restarting nor adding a second gate makes the copy an owner of the bucket.
 	s.noError(s.startIdleGate(c).Close())
 	copies := []*gate.Gate{s.startIdleGate(c), s.startIdleGate(s.withNewJournal(c))}
 	for _, g := range copies {
@@ -90,7 +91,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.wantWarning(s.vault.Gate, "bucket", false)
 	s.errorIs(copies[0].Promote(ctx), gate.ErrBucketInUse)
 
-	// One promotion serves both gates.
+	// One promotion covers both gates.
 	s.stop()
 	timeline := s.timelineOf(copies[0])
 	s.noError(copies[0].Promote(ctx))
@@ -101,7 +102,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.wantWarning(copies[1], "dcann gate promote", false)
 	s.equal("stored files", s.storedFiles(), "")
 
-	// If the original returns, it is the copy.
+	// If the original gate starts again, it is treated as the copy.
 	s.wantWarning(s.startIdleGate(s.vault.Config), "lacks writes", true)
 }
 
@@ -141,7 +142,7 @@ func TestDumpFinishesNoEraseAtUpstream(t *testing.T) {
 }
 
 func TestRoutineChangesNeedNoPromotion(t *testing.T) {
-	// Each change begins with a stopped gate, and returns the settings of the next one.
+	// Each change starts from a stopped gate, and returns the Config of the next gate.
 	for name, change := range map[string]func(storeScene) gate.Config{
 		"upgrade":                              func(s storeScene) gate.Config { return s.withoutOwners(s.vault.Config) },
 		"database and journal on new machines": storeScene.dump,
@@ -178,7 +179,7 @@ func TestRoutineChangesNeedNoPromotion(t *testing.T) {
 	}
 }
 
-// prunedDir counts the attempts to remove old versions of the mark.
+// prunedDir counts the attempts to remove old versions of the heartbeat.
 type prunedDir struct {
 	*markedDir
 	attempts atomic.Int64
@@ -200,7 +201,7 @@ func TestMarkPruningSlowsDownWhenDenied(t *testing.T) {
 		bucket := &prunedDir{markedDir: c.Blobs.(*markedDir)}
 		c.Blobs = bucket
 		s.start(c)
-		s.startIdleGate(s.withNewJournal(s.dump())) // a copy makes no attempt
+		s.startIdleGate(s.withNewJournal(s.dump())) // a gate on a copy of the store does not prune
 
 		time.Sleep(35 * time.Second)
 		s.equal("attempts", bucket.attempts.Swap(0), int64(3))

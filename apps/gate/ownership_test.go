@@ -21,10 +21,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A gate that is restored from a backup may share its bucket with the original, which may still run. So the restored gate
-// counts as a copy, and deletes nothing until the operator promotes it. A running gate writes a mark into its bucket.
+// A gate that is restored from a backup may share its bucket with the original, which may still be running. So the restored gate
+// is treated as a copy, and deletes nothing until the operator promotes it. A running gate writes a heartbeat to its bucket.
 
-// markedDir is a directory that stores marks as a bucket does. The e2e tests use a real bucket.
+// heartbeatDir is a files directory that stores heartbeats as a bucket does. The e2e tests use a real bucket.
 type markedDir struct {
 	*dir.Store
 	marks sync.Map
@@ -60,7 +60,7 @@ func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	}
 }
 
-// configOfCopy returns the gate's settings on another machine: with an empty store, and a copy of the journal.
+// configOfCopy returns a Config for a copy of the gate on another machine, with an empty store and a copy of the journal.
 func (s storeScene) configOfCopy() gate.Config {
 	c := s.configWith(noRows)
 	c.Revocations = filepath.Join(s.TempDir(), "journal")
@@ -82,7 +82,7 @@ func (s storeScene) startIdleGate(c gate.Config) *gate.Gate {
 	return s.vault.Sibling()
 }
 
-// backupDuringUpload makes a backup while the file "late" is on its way.
+// backupDuringUpload makes a backup while the file "late" is being uploaded.
 func (s storeScene) backupDuringUpload() []byte {
 	body, sender := io.Pipe()
 	holder := s.holder()
@@ -102,7 +102,8 @@ func TestRestoredCopyLosesNoFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onMarkedDir(t)) })
 }
 
-// checkCopyLosesNoFile runs a copy on the original's bucket. Its store has one file as an unfinished upload, and one as deleted.
+// checkCopyLosesNoFile runs a restored copy on the original's bucket. The copy's store lists one live file as an unfinished
+// upload, and another as deleted. The copy must delete neither.
 func checkCopyLosesNoFile(s storeScene) {
 	ctx := s.Context()
 	s.noError(s.put("undeleted", "undeleted"))
@@ -120,7 +121,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.noError(s.restoreInto(backup, c))
 	s.start(s.vault.Config)
 
-	// Both run. The copy's sweeps delete neither file.
+	// Both gates run. The copy's sweeps delete neither file.
 	s.Pass(day + time.Hour)
 	restored := s.startIdleGate(c)
 	for range 2 {
@@ -141,7 +142,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.noError(restored.Promote(ctx))
 	s.noError(restored.Sweep(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
-	s.equal("stored files", s.storedFiles(), "late") // no row refers to it, but it may be the holder's only copy
+	s.equal("stored files", s.storedFiles(), "late") // an orphan, kept because it may be the holder's only copy
 }
 
 // A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
@@ -164,12 +165,12 @@ func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 		s.Pass(8 * day)
 		s.wantWarning(s.vault.Gate, "within a week", true)
 
-		// Any gate on the same store can promote it.
+		// Any gate on the same store can promote the copy.
 		c.Revocations += "-sibling"
 		s.noError(s.startIdleGate(c).Promote(t.Context()))
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "")
-		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates on one store are one original
+		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates that share a store are not a conflict
 	})
 }
 
@@ -281,5 +282,5 @@ func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
 	})
 }
 
-// warningsOf returns the warnings of a gate that must be ready.
+// warningsOf returns the warnings among readiness checks. It panics if a check has failed.
 func warningsOf(checks readiness.List) []string { return must(checks.Warnings(), checks.Err()) }

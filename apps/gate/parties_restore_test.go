@@ -39,14 +39,14 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 	}
 }
 
-// A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder
-// signs it again.
+// A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder signs a
+// new update.
 func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		live := s.giveGrant(nil)
 		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "other" })
 
-		// The backup has the keys of Alice's phone.
+		// The registry's backup includes the keys of Alice's phone.
 		own := *s.alice.Clone()
 		phone := testkit.Key()
 		s.alice.Rotation = append(s.alice.Rotation, phone.Public().Multikey())
@@ -54,7 +54,7 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 		withPhone := *s.alice.Clone()
 		restore := backUp()
 
-		// The phone is stolen. Alice removes its keys, the gate sees that, and the registry loses it.
+		// The phone is stolen, and Alice removes its keys. The gate sees the removal, but the restore then loses it.
 		s.alice.Record.Record = own
 		s.alice.Update()
 		s.noError(s.read(s.holder()))
@@ -69,7 +69,7 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
 		s.noError(errOf(s.holder().Revoke(s.Context(), revoked.Name)))
 
-		// Her own update does.
+		// An update by Alice restores the gate's trust.
 		s.alice.Record.Record = own
 		s.alice.Update()
 		s.Refresh()
@@ -77,7 +77,8 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	})
 }
 
-// The gate trusts a record again once its holder has signed anew, even if its history is now shorter than before.
+// The gate trusts a record again once its holder has signed a new update, even if the record's history is shorter than before the
+// restore.
 func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
@@ -108,19 +109,20 @@ func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
 
-		// The company's own update does not end the lost suspension.
+		// An update by the company itself does not lift the lost suspension.
 		s.shop.Update()
 		s.Refresh()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
-		// A new accreditation does.
+		// A new accreditation lifts the suspension.
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
 		s.noError(s.read(s.shopSession(g)))
 	})
 }
 
-// Silent nodes use up all the time of a lookup. The last proof must stand in then, as it does without a restore.
+// Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, as it does if the registry
+// was never restored.
 func TestSilentRegistryStopsNoReadAfterItsRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.Restorable(t)

@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// These tests count the rows and the requests of the provider's walks through all customers and invitations.
+// These tests count the rows read and the requests sent when a provider lists all customers or invitations.
 
-// rowCounter counts the rows that views read, and the updates.
+// rowCounter counts the rows read in View transactions, and the calls to Update.
 type rowCounter struct {
 	storage.Rows
 	read    atomic.Int64
@@ -83,7 +83,7 @@ func (s *scene) atMost(what string, got, most int64) {
 	}
 }
 
-// Two lists at once share one pace of 100 lookups a second. They write nothing for customers who have not changed.
+// Two concurrent listings share one rate limit of 100 lookups a second. They write nothing for customers who have not changed.
 func TestCustomerListsShareOnePace(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, counter := countedScene(t)
@@ -122,7 +122,8 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 	})
 }
 
-// The first customers arrive after one page. A registry that is down is not asked for each of its customers.
+// Customers.Each delivers the first customer after reading only one page of rows. If a registry is down, it is not queried for
+// every customer.
 func TestCustomerListHoldsOnePageAndResumes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		const n = 2500
@@ -164,8 +165,8 @@ func TestCustomerListHoldsOnePageAndResumes(t *testing.T) {
 	})
 }
 
-// addEarlierInvitations stores n invitations as earlier releases did, without the row of the id. A third are redeemed, and a
-// third have only their expiry.
+// addEarlierInvitations stores n invitations as earlier releases did, without the index row for the id. A third are redeemed, and
+// a third have only an expiry time.
 func (s *scene) addEarlierInvitations(n int) {
 	until := s.Now().Add(day).Unix()
 	s.noError(s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {
@@ -227,7 +228,7 @@ func TestCancelLooksUpOneInvitation(t *testing.T) {
 		s.equal("rows read", counter.read.Load(), int64(1))
 		s.notContains(rowsWith(counter, "zi/"), invitation.ID)
 
-		// Those of earlier releases are found too.
+		// Invitations from earlier releases, which have no index row, are found too.
 		for _, i := range s.invitations() {
 			if i.Status == "open" {
 				s.noError(customers.Cancel(ctx, i.ID))

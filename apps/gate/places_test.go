@@ -25,8 +25,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A place is a holder's folder at the gate. It is ready once the gate has the strand's disclosure (its description), and the
-// passport lists that disclosure's digest.
+// A folder is ready once the gate has the strand's disclosure (its description), and the passport lists that disclosure's digest.
 func TestPlaceLifecycle(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -46,23 +45,23 @@ func TestPlaceLifecycle(t *testing.T) {
 
 		s.equal("state with only the disclosure", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Waiting)
 
-		// Add the digest to the passport. The empty digest means that it replaces none.
+		// Add the digest to the passport. The empty digest means that no strand is replaced.
 		s.alice.Swap("", d.Digest)
 		s.equal("state once the passport lists it", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Ready)
 		for _, listed := range must(holder.Holder(ctx)).Places {
 			s.equal("disclosure", listed.Disclosure, map[string]string{"new": d.Text, "purchases": s.strand.Text}[listed.ID])
 		}
 
-		// Deleting a place revokes only its own grants.
+		// Deleting a folder revokes only the grants for that folder.
 		gone := s.giveGrant(func(c *grant.Content) { c.Paths = []string{p.Path} })
 		stays := s.giveGrant(nil)
 		s.noError(holder.DeletePlace(ctx, "new", p.Path))
 		s.wantReason(grant.Revoked, errOf(s.shopSession(gone).Token(ctx)))
 		s.noError(s.read(s.shopSession(stays)))
 
-		// A late retry of the deletion spares a new place with the same ID.
+		// A late retry of the deletion does not delete a new folder with the same ID.
 		next := must(holder.Place(ctx, "new", ""))
-		s.noError(holder.DeletePlace(ctx, "new", p.Path)) // repeated late
+		s.noError(holder.DeletePlace(ctx, "new", p.Path)) // the late retry
 		s.equal("repeated Place", must(holder.Place(ctx, "new", "")), next)
 	})
 }
@@ -75,8 +74,8 @@ func (s *scene) places(filter gate.PlaceFilter) (all []gate.PlaceInfo) {
 	return all
 }
 
-// Of four places, "purchases" (from the scene) and "quiet" are empty but in the passport, and "filled" has a file. Only
-// "unused" is both empty and not in the passport.
+// Of four folders, "purchases" (from the scene) and "quiet" are empty but in the passport, and "filled" has a file. Only "unused"
+// is both empty and not in the passport.
 func TestSweepRemovesOnlyUnusedEmptyPlaces(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -94,9 +93,9 @@ func TestSweepRemovesOnlyUnusedEmptyPlaces(t *testing.T) {
 		}))
 
 		must(holder.Disclose(ctx, "quiet", d.Text))
-		s.alice.Swap("", d.Digest) // the place is ready, but the gate has not noticed
+		s.alice.Swap("", d.Digest) // the folder is ready, but the gate has not noticed
 
-		// After a day, only the place "unused" is removed.
+		// After a day, only the folder "unused" is removed.
 		for _, step := range []struct{ hours, places int }{
 			{hours: 23, places: 4},
 			{hours: 2, places: 3},
@@ -189,7 +188,7 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 		s.wantReason(vault.Quota, s.put("c", ""))
 
 		s.noError(s.put("b", "7654321"))
-		s.wantReason(vault.Quota, s.put("b", "1234567")) // what was overwritten counts up to twice the quota
+		s.wantReason(vault.Quota, s.put("b", "1234567")) // overwritten versions count towards a limit of twice the quota
 		s.noError(s.holder().Delete(ctx, s.path, "b"))
 		s.equal("blobs", blobs.count(), 3)
 
@@ -203,7 +202,7 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 		s.equal("blobs", blobs.count(), 1)
 		s.noError(s.put("b", "1234567"))
 
-		// So is a deleted place.
+		// A deleted folder is purged after KeepDeleted too.
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		s.wantReason(grant.NotYours, s.read(s.holder()))
 		s.Pass(gate.KeepDeleted + time.Hour)
@@ -214,7 +213,7 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 		s.path = must(s.holder().Place(ctx, "second", "")).Path
 		s.noError(s.put("a", "12345"))
 		s.noError(s.put("b", "1234567"))
-		s.noError(s.put("b", "7654321")) // all of the quota is free
+		s.noError(s.put("b", "7654321")) // succeeds because the purge has freed the whole quota
 	})
 }
 
@@ -253,7 +252,7 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 			s.equal(name, answer.Header.Get(name), value)
 		}
 
-		// Conditions on the ETag and on the time.
+		// Conditional requests, by ETag and by time.
 		etag := answer.Header.Get("ETag")
 		s.equal("GET with the current ETag", status("GET", "If-None-Match", etag), 304)
 		s.equal("PUT with the current ETag in a list", status("PUT", "If-Match", `"other", `+etag), 204)
@@ -267,8 +266,8 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 	})
 }
 
-// List shows one folder, and Files follows all folders and pages of 1,000. With the scene's a.txt, there are 1,013
-// files.
+// List returns one directory level, while Files walks all subdirectories and all pages of 1,000 entries. With the scene's a.txt,
+// there are 1,013 files.
 func TestListingsHaveFoldersAndPages(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -363,18 +362,19 @@ func TestInvitations(t *testing.T) {
 			s.wantReason(vault.InvitationNeeded, errOf(bob.At(s.vault).Place(ctx, "a", wrong)))
 		}
 
-		// A code works as people paste it, and the request can be repeated.
+		// A pasted code works despite whitespace, case and punctuation, and the request can be repeated.
 		for range 2 {
 			s.noError(errOf(bob.At(s.vault).Place(ctx, "a", " "+strings.ToUpper(code)+".\n")))
 		}
 
-		// A customer needs no further code, and a used code admits nobody else.
+		// An existing customer needs no further code, and no one else can reuse the code.
 		s.noError(errOf(bob.At(s.vault).Place(ctx, "b", "")))
 		s.wantReason(vault.InvitationNeeded, errOf(s.Passport().At(s.vault).Place(ctx, "a", code)))
 	})
 }
 
-// Both are optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS URL.
+// Price and Terms are both optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS
+// URL.
 func TestSettingsValidatePriceAndTerms(t *testing.T) {
 	for _, c := range []struct{ price, terms, fault string }{
 		{price: "", terms: "", fault: ""},
@@ -408,7 +408,7 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 		}
 		s.equal("path", must(bob.At(s.vault).Place(ctx, "old", "")).Path, "people/bob")
 
-		// A path must not overlap with another place, or with the gate's own routes.
+		// A path must not overlap with another folder, or with the gate's own routes.
 		for _, path := range []string{"people", "people/bob", "people/bob/more", s.path, s.path + "/x", "s", "dcann/x", ".well-known"} {
 			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.alice.ID, "other", path)))
 		}
@@ -427,7 +427,7 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 		s.noError(s.put("b", "four"))
 		s.equal("bytes", s.places(gate.PlaceFilter{Passport: s.alice.ID})[1].Bytes, int64(4))
 
-		// The place of a deactivated passport is listed for the provider to remove.
+		// The folder of a deactivated passport is listed for the provider to remove.
 		bob.Deactivate()
 		s.Pass(30 * day)
 		s.noError(g.Sweep(ctx))
@@ -438,7 +438,8 @@ func TestProviderAddsBlocksAndRemovesPlaces(t *testing.T) {
 	})
 }
 
-// A tag cannot refer to a constant, so this test ties the two together.
+// A struct tag cannot refer to a constant, so this test checks that the tags of Settings match registry.MaxStrands and
+// proof.MaxAge.
 func TestSettingsFitTheRegistrysLimits(t *testing.T) {
 	s := settingtag.WithDefaults(gate.Settings{Outage: proof.MaxAge})
 	if err := s.Validate(); err != nil || s.Places != registry.MaxStrands {
@@ -454,7 +455,7 @@ func TestUnansweredWriteHasUnknownOutcome(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
-		s.noError(s.read(holder)) // gets a token, without which no write is sent
+		s.noError(s.read(holder)) // fetches the token first, so that the write is really sent
 		s.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 		s.equal("a write's cause", cause.Of(holder.Delete(t.Context(), s.path, "a.txt")), cause.OutcomeUnknown)
 		s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)

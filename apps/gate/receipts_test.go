@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// With the parameter "before", the gate lists receipts newest first, and an empty value starts at the newest. Any page
-// size must yield each receipt once. Every grant that Alice gives leaves one receipt.
+// With the parameter "before", the gate lists receipts newest first, and an empty value starts at the newest. Any page size must
+// yield each receipt once. Each of Alice's grants leaves one receipt.
 func TestReceiptsNewestFirst(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
 		s.equal("empty listing", answer.Status+body, "200 OK")
-		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts, with long silences between them
+		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts of grants, with long gaps between them
 			s.Pass(gap)
 			for range 8 {
 				s.giveGrant(nil)
 			}
 		}
 
-		// The reference is the ordinary listing, reversed.
+		// The expected result is the forward listing, reversed.
 		as := s.holder()
 		var want []vault.ReceiptLine
 		for line, err := range as.Receipts(s.Context(), "") {
@@ -56,7 +56,7 @@ func TestReceiptsNewestFirst(t *testing.T) {
 			}
 		}
 
-		// Invalid queries.
+		// Invalid queries are rejected.
 		for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
 			answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
 			s.equal("status for "+query, answer.StatusCode, http.StatusBadRequest)
@@ -64,7 +64,7 @@ func TestReceiptsNewestFirst(t *testing.T) {
 	})
 }
 
-// In the holder's list, a live grant has no receipt, and a revoked one has the receipt of its revocation.
+// In the holder's list of grants, a live grant has no receipt, and a revoked grant has its revocation receipt.
 func TestGrantListIncludesRevocationReceipt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

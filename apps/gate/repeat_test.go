@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// replicatedRows behaves like PostgreSQL with a synchronous standby. While the standby is away, a commit fails, but is visible.
+// replicatedRows behaves like PostgreSQL with a synchronous standby. While the standby is down, a commit returns an error, but
+// its changes are visible.
 type replicatedRows struct {
 	storage.Rows
 	standbyAway atomic.Bool

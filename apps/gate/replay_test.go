@@ -15,15 +15,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each case is the history of one file, as steps GATE:ACTION at the gates a and b. "a:2" writes version 2, "a:rm" deletes the
-// file, and "a:back2" undeletes version 2. A rollback loses the later steps, of which the journals replay all but the writes.
+// Each case is the history of one file, written as GATE:ACTION steps for the gates a and b. "a:2" writes version 2, "a:rm"
+// deletes the file, and "a:back2" undeletes version 2. A rollback loses the later steps. The journals then replay the lost
+// deletes and undeletes, but not the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		// Version 1 must be there at the end if it was current, or was only overwritten by a lost version that was
-		// current. If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
+		// Version 1 must exist at the end if it was the current version, or if the current version was a lost one that had
+		// overwritten it. If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
 		cases := []struct {
 			kept string // the steps before the snapshot
-			lost string // the steps after it
+			lost string // the steps after the snapshot, which the rollback loses
 			want string // the content after the replay; empty if the file must be deleted
 		}{
 			{kept: "a:1", lost: "a:2 a:rm b:back2", want: "1"},
@@ -99,7 +100,7 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 		b := s.start("b")
 		s.noError(s.put("f", "kept"))
 
-		// The store loses a deletion at gate a, and its undoing at gate b.
+		// The store loses a delete at gate a, and the matching undelete at gate b.
 		rollBack := s.snapshot()
 		s.routeTo(a)
 		s.noError(s.put("f", "lost"))
@@ -119,7 +120,7 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 	})
 }
 
-// The missing journal may have had an undelete, so the holder gets time to repeat it.
+// The missing journal may have recorded an undelete, so the gate postpones the purge to give the holder time to repeat it.
 func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, withJournal := range []bool{false, true} {
@@ -159,13 +160,13 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	})
 }
 
-// Gates a and b run at first. The steps start, stop and revoke happen at b. With look, gate a reads the store, and with leave
-// it stops. In the end the store is rolled back to the snapshot, and only gate a runs.
+// Gates a and b are both running at first. The steps "start", "stop" and "revoke" apply to gate b. "look" makes gate a read the
+// store, and "leave" stops gate a. Finally the store is rolled back to the snapshot, and only gate a runs.
 func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, c := range []struct {
 			steps string
-			want  grant.Reason // for a read under a grant that was never revoked
+			want  grant.Reason // the expected result of a read under a grant that was never revoked
 		}{
 			// Gate a has seen b stop, and b wrote nothing after the snapshot, so the read succeeds.
 			{"stop look snapshot", ""},
@@ -178,7 +179,7 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 		} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
-			s.Pass(10 * time.Minute) // clients then take the gate's time
+			s.Pass(10 * time.Minute) // an offset this large makes clients use the gate's clock
 			a := s.vault.Gate
 			revoked := s.giveGrant(nil)
 			kept := s.giveGrant(nil)

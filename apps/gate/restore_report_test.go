@@ -126,7 +126,7 @@ func TestFlushJournalFailsUntilEntriesAreWritten(t *testing.T) {
 		broken := s.vault.Gate
 		s.noError(broken.BreakJournal())
 		must(s.holder().Revoke(ctx, revoked.Name))
-		s.errorIs(broken.Sweep(ctx), os.ErrClosed) // which puts the retry off
+		s.errorIs(broken.Sweep(ctx), os.ErrClosed) // the failure postpones the job's next attempt
 		s.errorIs(broken.FlushJournal(ctx), os.ErrClosed)
 
 		s.errorIs(broken.Close(), os.ErrClosed)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the
-// stopped gate b knows that a file was undeleted, so gate a must not purge that file for now.
+// Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the stopped gate
+// b records that a file was undeleted, so gate a must postpone purging that file.
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
@@ -41,7 +41,7 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 				continue
 			}
 
-			// If b never returns, the file is purged after another period.
+			// If b never returns, the file is purged after another KeepDeleted.
 			s.Pass(gate.KeepDeleted)
 			s.noError(s.vault.Gate.Sweep(ctx))
 			s.checkForRollback()
@@ -57,7 +57,7 @@ func TestUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 		s.noError(s.put("overwritten", "first"))
 		s.noError(s.put("deleted", "first"))
 
-		// The rollback loses the second versions. A first version stays, unless the holder has deleted that very version.
+		// The rollback loses the second versions. Each first version survives, unless the holder deleted that version itself.
 		rollBack := s.snapshot()
 		s.noError(s.holder().Delete(ctx, s.path, "deleted"))
 		for _, name := range []string{"overwritten", "deleted"} {
@@ -72,8 +72,8 @@ func TestUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 	})
 }
 
-// Earlier releases wrote the journal before the store, so a crash could leave a revocation only in the journal. They also kept
-// no ".seen" file, and no position of the journal in the store.
+// Earlier releases wrote the journal before the store, so a crash could leave a revocation only in the journal. They also kept no
+// ".seen" file, and did not record the journal's offset in the store.
 func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
@@ -93,7 +93,7 @@ func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 	})
 }
 
-// loseAFile uploads a file, rolls that back, and lets the gate notice.
+// loseAFile uploads a file, rolls the store back to before the upload, and makes the gate detect the rollback.
 func (s *journalScene) loseAFile() {
 	s.Pass(time.Minute)
 	s.checkForRollback()
@@ -103,7 +103,7 @@ func (s *journalScene) loseAFile() {
 	s.checkForRollback()
 }
 
-// Gate b is stopped during the first rollback, and runs alone during the second. Each must be reported as a lost period.
+// Gate b is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost period.
 func TestGateThatMissedARollbackNoticesTheNext(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
@@ -138,13 +138,14 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		bob := s.Passport()
 		s.loseAFile()
 
-		// Bob has no place, so the rollback may have lost it. Once he joins as a new customer, the loss does not concern him.
+		// Bob has no folder, but the rollback may have lost one, so he is told of the loss. Once he joins as a new customer, the
+		// loss does not concern him.
 		s.equal("Bob's lost spans before he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
 		s.equal("Bob's lost spans after he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
 		s.equal("Alice's lost spans", len(s.lostSpans()), 1)
 
-		// The report ends after 90 days.
+		// The loss is reported for only 90 days.
 		s.Pass(91 * 24 * time.Hour)
 		s.checkForRollback()
 		s.equal("Alice's lost spans after 91 days", len(s.lostSpans()), 0)

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// requestBurstSeconds is the burst of requests from one client address, as a multiple of the limit per second.
+// requestBurstSeconds is the burst size of the per-address rate limit, in seconds' worth of requests.
 const requestBurstSeconds = 2
 
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
@@ -48,7 +48,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	c.resetHeader()
 
 	err := rt.route(c)
-	// Count the file traffic for the customer whose data it is.
+	// Meter the file traffic, and attribute it to the customer who owns the data.
 	if received := c.upload.Received(); c.sent+received > 0 {
 		rt.meter.Add(c.holder, c.sent, received)
 	}
@@ -64,8 +64,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
-	// A client that is still uploading may not see the error if the connection closes on unread data. So discard a short
-	// request body before the response, and any other one for a limited time afterwards (linger).
+	// A client that is still uploading may not see the error if the connection closes on unread data. So discard a short request
+	// body before the response, and a longer one for a limited time afterwards (linger).
 	unread := c.drainBeforeError()
 	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)
@@ -74,21 +74,22 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// report passes the outcome of a request to Config.OnAnswer.
+// report passes the outcome of a request to Config.OnResponse.
 func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
 	if rt.onAnswer != nil {
 		rt.onAnswer(c.route, c.status, reason, time.Since(began))
 	}
 }
 
-// route makes the checks that apply to all routes, and calls the handler for the request's path.
+// route runs the checks that apply to all routes, and calls the handler for the request's path.
 func (rt *router) route(c *call) error {
 	rt.clients.WarnOfProxy(c.r, rt.log)
 	if c.r.Method == http.MethodOptions {
 		return c.preflight()
 	}
 
-	// The gate takes its own URL and key id from the provider's registry record. If it has none yet, fetch the record now.
+	// The gate takes its own URL and key id from the provider's registry record. If it does not know them yet, fetch the record
+	// now.
 	if rt.provider.Identity() == nil {
 		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
@@ -119,7 +120,7 @@ func (rt *router) route(c *call) error {
 		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.URL)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		if c.r.Method == http.MethodPut || c.r.Method == http.MethodPost {
-			requestlog.ExpectSlow(c.w) // storing a file takes as long as the file is large
+			requestlog.ExpectSlow(c.w) // an upload's duration depends on the file's size
 		}
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
@@ -156,7 +157,7 @@ func (rt *router) route(c *call) error {
 	return grant.Errorf(vault.NotFound, "the gate has no such route")
 }
 
-// dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the name for
+// dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the route's name in
 // metrics.
 func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
@@ -178,7 +179,7 @@ func (c *call) preflight() error {
 	return c.writeStatus(http.StatusNoContent)
 }
 
-// clientError converts an error into what the client may know of it. It logs the gate's own failures.
+// clientError converts err into an error that is safe to show to the client. It logs the gate's own failures.
 func (rt *router) clientError(c *call, err error) *grant.Error {
 	if e, ok := errors.AsType[*grant.Error](err); ok {
 		return e

@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// rule is a case of testdata/rules.json: what differs from a good deposit, assertion or request, and the answer
-// that it must get. A null removes a member. $NAME stands for a value of the scene.
+// rule is a test case from testdata/rules.json. It lists the changes to a valid deposit, assertion or request, and the expected
+// response. A null removes a JSON member, and $NAME is replaced with a value from the scene.
 type rule struct {
 	Name, As, Key        string
 	Header, Payload      map[string]any
@@ -38,7 +38,7 @@ type rule struct {
 	Error, Says string
 }
 
-// rulesScene has the values, keys and sessions to which the cases refer by name.
+// rulesScene holds the values, keys and sessions that the test cases refer to by name.
 type rulesScene struct {
 	*scene
 	values    *strings.Replacer
@@ -118,7 +118,8 @@ func (h highS) Sign(input []byte) ([]byte, error) {
 
 var relativeTime = regexp.MustCompile(`"\$NOW([+-][0-9]+)?"`)
 
-// sign applies the rule's changes to a header and a payload, and signs them. Unlike the product, it signs malformed content too.
+// sign applies the rule's changes to a header and a payload, and signs them. Unlike the production signer, it also signs
+// malformed content.
 func (s *rulesScene) sign(r rule, key string, header, payload map[string]any) string {
 	now := s.Now().Unix()
 	part := func(base, patch map[string]any) string {
@@ -183,7 +184,7 @@ func (s *scene) post(form url.Values) (*http.Response, string) {
 	return s.send(nil, "POST", vault.PathToken, form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
 }
 
-// request writes the request's bytes itself, since a client would tidy them up.
+// request sends the rule's request as raw bytes, because an HTTP client would normalise it.
 func (s *rulesScene) request(r rule) (*http.Response, string) {
 	host := must(url.Parse(s.vault.URL)).Host
 	body := s.values.Replace(r.Body)
@@ -205,7 +206,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 	return answer, string(must(io.ReadAll(answer.Body)))
 }
 
-// TestRules sends each case of testdata/rules.json to one gate, and checks the status, the error code and the text.
+// Each case in testdata/rules.json is sent to one gate, and must get the expected status, error code and text.
 func TestRules(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var all struct{ Deposits, Tokens, Requests []rule }

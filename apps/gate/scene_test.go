@@ -31,7 +31,7 @@ type scene struct {
 	path   string
 }
 
-// newScene is for a test inside gatetest.Bubble, on synctest's clock. configure may be nil.
+// newScene returns a scene that runs on synctest's clock. Call it inside gatetest.Bubble. configure may be nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 	return sceneIn(gatetest.InBubble(t), configure)
 }
@@ -46,7 +46,7 @@ func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
 	return s
 }
 
-// upstreamOf returns the vault that h serves, for a test in a bubble.
+// upstreamOf serves h on the in-memory network of a synctest bubble, and returns it as an upstream.
 func upstreamOf(t testing.TB, h http.Handler) *upstream.Vault {
 	return must(upstream.New(memnet.Serve(t, h).URL, upstream.Options{Transport: memnet.Transport()}))
 }
@@ -60,7 +60,7 @@ func newUpstreamScene(t testing.TB, h http.Handler) *scene {
 	return newScene(t, func(c *gate.Config) { c.Upstream = upstreamOf(t, h) })
 }
 
-// withEachStore runs a test at a gate that has its own files, and at one in front of a WebDAV server.
+// withEachStore runs a test twice: with a gate that stores files itself, and with a gate in front of a WebDAV server.
 func withEachStore(t *testing.T, test func(*scene)) {
 	t.Parallel()
 	t.Run("own store", func(t *testing.T) { gatetest.Bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
@@ -79,7 +79,7 @@ func must[T any](v T, err error) T {
 // errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
 
-// noError stops the test at an error.
+// noError fails the test immediately if err is not nil.
 func (s *scene) noError(err error) {
 	s.Helper()
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *scene) noError(err error) {
 	}
 }
 
-// wantReason expects an error with this reason, or none if that is empty.
+// wantReason expects an error with this reason, or no error if reason is empty.
 func (s *scene) wantReason(reason grant.Reason, err error) {
 	s.Helper()
 	if reason == "" {
@@ -97,10 +97,10 @@ func (s *scene) wantReason(reason grant.Reason, err error) {
 	}
 }
 
-// draft returns the usual grant, unsigned: the shop may read Alice's purchases.
+// draft returns the default grant, unsigned: the shop may read Alice's purchases.
 func (s *scene) draft() grant.Content { return s.Draft(s.vault, s.shop, s.path) }
 
-// giveGrant deposits the usual grant, after an edit that may be nil.
+// giveGrant applies edit, which may be nil, to the default grant, and deposits the result.
 func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	s.Helper()
 	c := s.draft()
@@ -110,10 +110,10 @@ func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	return s.alice.Give(s.vault, c)
 }
 
-// holder returns a new session of Alice.
+// holder returns a new session for Alice.
 func (s *scene) holder() *vault.Session { return s.alice.At(s.vault) }
 
-// shopSession returns a new session of the shop under a grant.
+// shopSession returns a new session for the shop under a grant.
 func (s *scene) shopSession(g *grant.Grant) *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeOf(g.Name))
 }
@@ -129,7 +129,7 @@ func (s *scene) get(as *vault.Session, name string) (string, error) {
 	return string(text), err
 }
 
-// read reads the file that every place begins with.
+// read reads a.txt, which every folder in a scene starts with, and checks its content.
 func (s *scene) read(as *vault.Session) error {
 	text, err := s.get(as, "a.txt")
 	if err == nil && text != "hello" {
@@ -147,7 +147,8 @@ func (s *scene) put(name, content string) error {
 	return s.holder().Put(s.Context(), s.path, name, textUpload(content))
 }
 
-// send makes a request as any HTTP client could. header has names and values in turn. as may be nil.
+// send makes a plain HTTP request, with the token of the session as unless that is nil. header holds alternating names and
+// values.
 func (s *scene) send(as *vault.Session, method, route, body string, header ...string) (*http.Response, string) {
 	s.Helper()
 	r := must(http.NewRequestWithContext(s.Context(), method, s.vault.URL+route, strings.NewReader(body)))
@@ -163,7 +164,7 @@ func (s *scene) send(as *vault.Session, method, route, body string, header ...st
 	return answer, string(must(io.ReadAll(answer.Body)))
 }
 
-// events returns the events of the receipts that a session lists, after it has checked each and the chains.
+// events lists a session's receipts, verifies their signatures and chains, and returns their event names separated by spaces.
 func (s *scene) events(as *vault.Session) string {
 	s.Helper()
 	var all []string
@@ -178,7 +179,7 @@ func (s *scene) events(as *vault.Session) string {
 	return strings.Join(all, " ")
 }
 
-// equal stops the test unless got == want. what names the value.
+// equal fails the test immediately unless got == want. what names the value in the failure message.
 func (s *scene) equal(what string, got, want any) {
 	s.Helper()
 	if got != want {

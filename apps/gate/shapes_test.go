@@ -42,7 +42,8 @@ func namesOf(items []vault.Item, err error) string {
 
 func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
 
-// checkShapes checks that a grant with shapes shows only their files. The e2e tests run it on real servers too.
+// checkShapes checks that a grant limited to shapes exposes only the files of those shapes. The e2e tests run it on real servers
+// too.
 func checkShapes(s *scene) {
 	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
 
@@ -72,7 +73,7 @@ func checkShapes(s *scene) {
 	checkRecordAppends(s, shop)
 }
 
-// checkHiddenNames checks that the shop cannot tell these files from absent ones.
+// checkHiddenNames checks that the shop cannot distinguish the named files from files that do not exist.
 func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 	for _, how := range [][]string{{"GET"}, {"HEAD"}, {"GET", "Range", "bytes=999-"}, {"GET", "If-None-Match", "*"}} {
 		describe := func(name string) string {
@@ -90,14 +91,14 @@ func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 		}
 	}
 
-	// Paths that try to escape the shape's folder.
+	// Paths that try to escape the shape's folder are rejected.
 	for _, odd := range []string{"purchase/../a.txt", "purchase/%2e%2e/a.txt", "purchase%2F2025-12.amazon.ndjson", "purchase//",
 		"purchase/2026-01.amazon.ndjson%00", `purchase%5C..%5Ca.txt`} {
 		answer, _ := s.send(shop, "GET", s.path+"/"+odd, "")
 		s.equal("status class of "+odd, answer.StatusCode/100, 4)
 	}
 
-	// A listing of hidden files looks like that of an empty folder.
+	// A folder with only files outside the grant is listed exactly like an empty folder.
 	_, empty := s.send(s.holder(), "GET", s.path+"/none/", "")
 	for _, folder := range []string{"viewing/", "transaction/", "old/", "old/purchase/", "Purchase/", "purchase/2026-05.amazon.ndjson/",
 		"purchase/?prefix=2025", "purchase/?prefix=notes", "purchase/?after=2026-04", "?prefix=a", "?after=purchase/"} {
@@ -191,7 +192,7 @@ func TestListingsByPrefixAndInPages(t *testing.T) {
 			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
 		}))
 
-		// The grant shows every second file. A page has 1,000, and its cursor names no hidden file.
+		// The grant covers every second file. A page has 1,000 entries, and its cursor must not name a file outside the grant.
 		shop := s.shopSession(s.giveGrant(limitToShapes))
 		s.equal("listed files", len(must(shop.Files(t.Context(), s.path))), 1100)
 		_, page := s.send(shop, "GET", s.path+"/purchase/", "")
@@ -218,7 +219,7 @@ func TestListingsByPrefixAndInPages(t *testing.T) {
 	})
 }
 
-// A grant to anyone needs no token, but is still limited to its shapes and months.
+// An open grant needs no token, but is still limited to its shapes and months.
 func TestOpenGrantWithShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -251,7 +252,8 @@ func TestSuccessorNeverWidensShapes(t *testing.T) {
 			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
 		}
 
-		// Refused are: no limits at all, no first month, an earlier month, and a new shape. A later month is accepted.
+		// A successor is rejected if it has no limits, no first month, an earlier first month, or a new shape. A later first
+		// month is accepted.
 		s.wantReason(vault.Conflict, replace(""))
 		s.wantReason(vault.Conflict, replace("", "purchase"))
 		s.wantReason(vault.Conflict, replace("2025-12", "purchase"))
@@ -281,15 +283,15 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
 
-		// The stored format has the actions of such a grant outside Content.
+		// The row stores the actions of a grant with shapes outside Content, so an earlier release sees no actions.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal("issuer", row.Content.Iss, s.alice.ID)
 		s.equal("actions", len(row.Content.Actions), 0)
 	})
 }
 
-// BenchmarkListMonth lists a month of ten files under a grant, in a strand with 50,000 files and in one with 500.
-// The ratio of their rates must be at least 0.5.
+// BenchmarkListMonth lists one month's ten files under a grant, in a strand with 50,000 files and in one with 500. The ratio of
+// their rates must be at least 0.5.
 func BenchmarkListMonth(b *testing.B) {
 	lister := func(files int) func(int) float64 {
 		s := sceneIn(gatetest.New(b), nil)

@@ -16,20 +16,20 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// This file has the startup checks that keep a gate from running on the wrong or an empty store, as when a disk is not
-// mounted (DESIGN.md, "The right store"). They compare data and not addresses, so a provider can move a store.
+// This file has the startup checks that keep a gate from running on the wrong or an empty store, for example when a disk is not
+// mounted (DESIGN.md, "The right store"). They compare data rather than addresses, so a provider can move a store.
 //
-// The main evidence is the marker file, which the gate keeps outside the store, beside its journal of revocations. It says
-// which store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
+// The main evidence is the marker file, which the gate keeps outside the store, next to its revocation journal. It records which
+// store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
 // Config.AcceptLoss (loss.go).
 //
-// Files at an upstream, an existing storage server behind the gate, are checked while the gate runs (files/upstream_check.go).
+// Files at an upstream are checked while the gate runs (files/upstream_check.go).
 
-// lossCheck returns the loss of one part of the gate's data, or nil. It writes nothing.
+// lossCheck checks whether one part of the gate's data is lost, and returns nil if it is not. It writes nothing.
 type lossCheck func(context.Context, rows.Store, Config) (*rollback.Loss, error)
 
-// checkLoss returns an error if find reports a loss that the provider has not accepted. It then checks the files too, so that
-// the provider learns of all losses at once.
+// checkLoss returns an error if find reports a loss that the provider has not accepted. If find reports a loss, checkLoss also
+// checks the files, so that the provider learns of all losses at once.
 func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 	loss, err := find(ctx, g.store, g.config)
 	if loss == nil || err != nil {
@@ -47,7 +47,7 @@ func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 	return g.consent.check(g.now(), losses)
 }
 
-// checkFilesAndUseConsent is the last startup check.
+// checkFilesAndUseConsent is the last startup check. It checks the files, and then records that Config.AcceptLoss has been used.
 func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	loss, err := lostFiles(ctx, g.store, g.config)
 	if err != nil {
@@ -57,7 +57,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.Loss{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		g.consent.parts = []string{PartFiles} // no start can see that loss
+		g.consent.parts = []string{PartFiles} // startup checks cannot detect lost upstream files
 	}
 	if err != nil {
 		return err
@@ -72,15 +72,16 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	return g.consent.use(ctx, g.store)
 }
 
-// filesLocation is the row rows.KeyFilesAt: where the last gate that started on a shared store keeps the files.
+// filesLocation is the row at rows.KeyFilesAt. In a shared store, it records where the most recently started gate keeps the
+// files.
 type filesLocation struct {
-	Store     string // rows.Gate.StoreID, so that a restore voids the row
+	Store     string // rows.Gate.StoreID, so that a restore invalidates the row
 	Journal   string
 	Directory string // storage.Local.ID; empty for a bucket or an upstream
 }
 
-// claimFiles refuses a second gate whose files directory is not the first one's. Each would find the other's uploads missing.
-// lostFiles notices that only once there are files.
+// claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because each would find
+// the other's uploads missing. lostFiles detects that mistake only once files exist.
 func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	if _, exclusive := g.config.Rows.(storage.Exclusive); exclusive {
 		return nil
@@ -111,15 +112,16 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	})
 }
 
-// lostJournal keeps a gate from starting a second journal for its store. A restore with the first one would lack the
-// revocations in the second. On a shared store, each new gate starts a journal.
+// lostJournal reports a loss if the gate has run before but its journal is missing. Starting a second journal would be unsafe: a
+// restore with the first journal would lack the revocations in the second. The check is skipped on a shared store, where each new
+// gate starts its own journal.
 func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
 	if _, err := os.Stat(c.Revocations); !c.SoleJournal || !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 
 	var storeRow rows.Gate
-	if _, err := s.Read(ctx, rows.KeyGate, &storeRow); storeRow.Secret == nil || err != nil { // new, or just restored
+	if _, err := s.Read(ctx, rows.KeyGate, &storeRow); storeRow.Secret == nil || err != nil { // the store is new, or just restored
 		return nil, err
 	}
 	return &rollback.Loss{Part: PartJournal, Cause: "the gate has run before, but its revocation journal " + c.Revocations +
@@ -127,12 +129,13 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, e
 	}, checkStoreRow(storeRow, c)
 }
 
-// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
-// describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
-// rejects, so that a restore can still fill that store.
+// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that describes the
+// store, and the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so that a
+// restore can still fill that store.
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.Gate, last rows.Identity, _ error) {
-	// Read the mark before the store, or a running gate could put a stamp into it that the transaction does not see.
-	lastMark, err := markAtStartup(ctx, c)
+	// Read the heartbeat before the store. Otherwise a running gate could write a heartbeat with a stamp that the transaction
+	// does not see yet.
+	lastHeartbeat, err := markAtStartup(ctx, c)
 	if err != nil {
 		return storeRow, last, err
 	}
@@ -147,20 +150,20 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
-			// In a restored store, rows.KeyCopy still holds back all gates.
+			// In a restored store, rows.KeyCopy still keeps all gates from deleting files.
 			rollback.AddOwners(t, storeRow.StoreID(), journal, rollback.OwnersBranch(t, storeRow.StoreID()))
 		}
 
 		ownership.Inherit(t, storeRow.StoreID(), journal)
-		ownership.DemoteIfBehind(t, storeRow.StoreID(), journal, lastMark)
+		ownership.DemoteIfBehind(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
 	return storeRow, last, err
 }
 
-// markAtStartup returns the mark in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is down.
-// After any other failure the gate starts, and Ready warns.
+// heartbeatAtStartup returns the heartbeat in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is
+// down. After any other failure the gate starts, and Checks warns.
 func markAtStartup(ctx context.Context, c Config) (ownership.Mark, error) {
 	bucket, ok := c.Blobs.(storage.Marker)
 	if !ok {
@@ -201,7 +204,8 @@ func lostStore(marker rollback.Marker) lossCheck {
 			return nil, err
 		}
 
-		// A restore leaves Secret empty, and the first start sets it. The provider has chosen that backup.
+		// A restore leaves Secret empty, and the first start sets it. Missing writes are expected then, because the provider
+		// chose that backup.
 		firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
 		lacksWrites := marker.MissingFrom(storeRow) && !firstStartAfterRestore
 
@@ -226,8 +230,8 @@ const findStore = `Mount the data disk, correct the setting data or store, or ru
 // maxProbes limits the number of blobs that a startup check examines.
 const maxProbes = 100
 
-// signOfEarlierStore says why an empty store is not the gate's first, or returns "". It detects a missing disk even if the
-// journal and its marker file were on the same disk.
+// signOfEarlierStore returns evidence that the gate had another store before this empty one, or "". It detects a missing disk
+// even if the journal and its marker file were on the same disk.
 func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	var sign string
 	if c.Blobs != nil {
@@ -256,7 +260,7 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	return "the store is empty, but " + sign, nil
 }
 
-// lostFiles reports a directory, bucket or upstream setting under which all of the store's files would be missing. A few
+// lostFiles reports a loss if all of the store's files are missing from the configured directory, bucket or upstream. A few
 // missing files count as damage, and do not stop the gate.
 func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
 	lost := func(cause string) *rollback.Loss { return &rollback.Loss{Part: PartFiles, Cause: cause} }
@@ -266,7 +270,7 @@ func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, err
 		return lost("the customers' files are at an upstream, but the setting upstream is empty. Set it again"), nil
 	}
 
-	// One blob that exists is enough: it clears the loss and ends the sample.
+	// Finding one existing blob is enough: it clears the loss and ends the sampling.
 	var loss *rollback.Loss
 	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {
@@ -304,7 +308,7 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 	probes := 0
 	return rows.IgnoreStop(rows.EachReadable(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
-		if scanned > maxProbes*rows.PageSize { // after an accepted loss, all rows may be skipped
+		if scanned > maxProbes*rows.PageSize { // bound the scan, because an accepted loss may skip every row
 			return rows.ErrStopIteration
 		}
 		inSample := probes < maxProbes/2 || scanned%rows.PageSize == 0

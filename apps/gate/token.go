@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// token answers POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
+// token handles POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
 func (h *handlers) token(c *call) error {
 	req, err := h.parseTokenRequest(c)
 	if err != nil {
@@ -28,7 +28,7 @@ func (h *handlers) token(c *call) error {
 	return c.writeJSON(http.StatusOK, answer)
 }
 
-// parseTokenRequest reads the form, and makes the checks that do not need the client's record.
+// parseTokenRequest reads the form, and runs the checks that do not need the client's record.
 func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	body, err := c.body("application/x-www-form-urlencoded", 2*grant.MaxText)
 	if err != nil {
@@ -74,7 +74,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	return tokens.Request{Scope: scope, Assertion: a, Issuer: audience, From: c.from, GrantText: form.Get("dcann_grant")}, nil
 }
 
-// claimedAudience returns the only audience of a JWT, or "". It checks nothing: grant.ParseAssertion does.
+// claimedAudience returns a JWT's audience if it has exactly one, or "". It verifies nothing; grant.ParseAssertion does that.
 func claimedAudience(jwt string) string {
 	_, rest, _ := strings.Cut(jwt, ".")
 	encoded, _, _ := strings.Cut(rest, ".")

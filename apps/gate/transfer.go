@@ -14,18 +14,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// smallFile is the size up to which one write of header and content is cheaper than sendfile(2).
+// smallFile is the size up to which a single write of headers and content is cheaper than sendfile(2).
 const smallFile = 16 << 10
 
 // transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
 //
-// A company's read must leave a signed receipt, so transfer sends nothing of a successful response until begin has stored
-// that receipt. Between chunks it checks the access again (RunDueChecks), and stops if the grant was revoked. It turns every
-// error status into a Go error, so that the router answers in the gate's own error format.
+// A company's read must leave a signed receipt, so transfer holds back a successful response until begin has stored that receipt.
+// Between chunks it rechecks the access (RunDueChecks), and stops if the grant was revoked. It turns every error status into a Go
+// error, so that the router responds in the gate's own error format.
 type transfer struct {
 	*call                        // the request, the real ResponseWriter w, and the status and number of bytes sent so far
 	uploads.Monitor              // decides when the next check is due
-	begin           func() error // nil if no receipt is needed
+	begin           func() error // runs before a successful response, such as to store a receipt; may be nil
 	err             error        // the first failure; nothing is sent after it
 }
 

@@ -25,11 +25,11 @@ import (
 
 var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in BenchmarkRevocation")
 
-// BenchmarkRevocation measures the time from the start of a holder's request to the application's webhook, at 20 revocations a
-// second over ten real gates. It then counts the gates' requests while nothing happens.
+// BenchmarkRevocation measures the latency from a holder's revocation request to the application's webhook, at 20 revocations a
+// second across ten real gates. It then counts the requests that the gates receive while the connector is idle.
 //
-// The b.N customers who revoke are real. The others are written into the connector's store alone: no gate or registry
-// knows them. The run without them is the reference.
+// The b.N customers who revoke are real. The other customers exist only in the connector's store, not at any gate or registry.
+// The run without them is the baseline.
 func BenchmarkRevocation(b *testing.B) {
 	for _, n := range []int{0, testkit.Size(*nOthers, 100)} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
@@ -91,7 +91,8 @@ func revocations(b *testing.B, others int) {
 	b.ReportMetric(s.idleRequestRate(vaults), "requests/vault/interval")
 }
 
-// addFakeCustomers writes customers with a grant and an event each, and drops the checks that would ask servers about them.
+// addFakeCustomers stores n customers, each with one grant and one event. It then deletes their check jobs, which would query
+// gates and registries about them.
 func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{
 		Company:      s.shop.ID,
@@ -128,7 +129,8 @@ func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 	}))
 }
 
-// idleRequestRate returns the requests for each vault and polling interval, once the connector has its tokens.
+// idleRequestRate returns the number of requests per vault and polling interval. It starts counting after the connector has
+// fetched its tokens.
 func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 	const intervals = 3
 	s.stop()
@@ -148,7 +150,7 @@ func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 	return float64(sum) / float64(len(vaults)*intervals)
 }
 
-// listen makes the shop one with a domain on this machine, so that gates send it notices. Call it before start.
+// listen gives the shop a localhost domain that routes to the connector, so that gates can send it notices. Call it before start.
 func (s *fixture) listen() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A notice tells the connector to fetch a vault's news. Anybody can send one, so it must name an active provider.
+// A notice makes the connector fetch a vault's grant feed. Anyone can send a notice, so it must name an active provider.
 func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -90,8 +90,8 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		asked := int(requests.Load())
 		lookups := s.Lookups(stranger)
 
-		// Fetches that bring nothing are limited to a burst of 10 and then 2 a second; the test allows 2 more requests. One
-		// sender can cause a burst of 10 lookups, and then 1 a second.
+		// Empty fetches are limited to a burst of 10 and then 2 a second; the test allows 2 extra requests. One sender can cause
+		// a burst of 10 registry lookups, and then 1 a second.
 		if asked > 12+2*seconds || lookups > 10+seconds {
 			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
@@ -127,14 +127,14 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 	})
 }
 
-// Nine customers move to a vault that never answers. Events about customers at other vaults must still arrive.
+// Nine customers move to a vault that never responds. Events about customers at other vaults must still arrive.
 func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		slow, other := s.Vault(nil), s.Vault(nil)
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		var leaving []*holder
-		for range 9 { // more than a lane runs at a time
+		for range 9 { // more jobs than a lane runs concurrently
 			leaving = append(leaving, s.newCustomer(s.vault))
 		}
 
@@ -165,8 +165,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	})
 }
 
-// A restored gate pauses the grants in its backup, and does not know later ones. The connector suspends both kinds. A grant
-// that was revoked after the backup stays revoked.
+// A restored gate pauses the grants in its backup, and has lost the grants made after the backup. The connector suspends both
+// kinds. A grant that was revoked after the backup stays revoked.
 func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -196,7 +196,7 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	})
 }
 
-// With the full rewind, a revocation after a gate's restore would wait behind all old receipts.
+// After a gate is restored, its grant feed rewinds. Without rewind=short, a new revocation would queue behind all old receipts.
 func TestConnectorAsksForShortRewind(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
@@ -220,7 +220,7 @@ func TestConnectorAsksForShortRewind(t *testing.T) {
 	})
 }
 
-// crashingRows simulates a crash right after the second write has committed. The first write is that of Open.
+// crashingRows simulates a crash right after the second write has committed. The first write is made by customers.Open.
 type crashingRows struct {
 	storage.Rows
 	writes atomic.Int64

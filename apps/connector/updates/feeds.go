@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// feeds follows the registry events of each country that hosts a customer's passport, with one stream per
-// country. Events are not trusted: an event only makes the connector fetch a proof of the customer's record.
+// feeds follows the event stream of each country that hosts a customer's passport. Events are not trusted: an event only makes
+// the connector fetch a proof of the customer's record.
 type feeds struct {
 	config  Config
 	failing failures
@@ -89,7 +89,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	defer nodes.Close()
 
 	var stored time.Time
-	// An idle registry seals each minute, which shows that the stream works.
+	// Even an idle registry sends a seal each minute, so requesting seals shows that the stream is alive.
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
 		f.failing.set(string(country), nil)
@@ -102,8 +102,8 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	})
 }
 
-// checkPassport ends the sign-ins whose keys are no longer in a customer's record, and ensures that the passport's
-// country is followed.
+// checkPassport ends a customer's sign-ins whose keys have been removed from the passport's record. It also ensures that the
+// connector follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	passport, err := c.Store.Jobs().Passport(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
@@ -148,7 +148,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	}
 }
 
-// holderOf interprets the result of a passport's lookup. An absent passport has not ended: it may return after a restore.
+// holderOf converts the result of a passport lookup into a Holder. It does not set Ended for a passport that is not found,
+// because the passport may reappear after a registry restore.
 func holderOf(result *resolver.Result, err error) customers.Holder {
 	holder := customers.Holder{Party: resolver.Party(result, err)}
 	gone, ok := errors.AsType[*resolver.Error](err)

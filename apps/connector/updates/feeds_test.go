@@ -18,14 +18,14 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		deactivated, active := s.newCustomer(s.vault), s.newCustomer(s.vault)
-		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
-		// A restored registry refuses the connector's cursor, so no event announces the deactivation.
+		// A restored registry rejects the connector's cursor, so the connector receives no event for the deactivation.
 		deactivated.Deactivate()
 		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
 		s.expectEvents(deactivated, "granted", "signed-out", "suspended")
-		s.announce(active.ID) // the connector follows the events again
+		s.announce(active.ID) // returns once the connector has reconnected to the event stream
 		s.awaitJobs()
 		s.expectEvents(active, "granted")
 	})
@@ -37,7 +37,7 @@ func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
-		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		takeDown(s.vault)
@@ -65,7 +65,7 @@ func TestDeactivationThatCanBeUndoneSetsNoDeleteBy(t *testing.T) {
 		weaker := testkit.Key()
 		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
 		h.Update()
-		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		h.DeactivateBy(weaker)

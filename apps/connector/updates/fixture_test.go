@@ -31,22 +31,22 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// fixture is a real gate, a shop with its connector's rows, and the shop's application, which collects webhooks.
+// fixture consists of a real gate, a shop with its connector's database, and the shop's application, which collects webhooks.
 type fixture struct {
 	testing.TB
 	*gatetest.World
-	*connector // the one that runs
+	*connector // the running connector
 
 	vault     *gatetest.Vault
 	shop      gatetest.Organisation
 	rows      storage.Rows
-	transport http.RoundTripper // of the connector; nil for its defaults
+	transport http.RoundTripper // the connector's transport; nil for the default
 	webhook   string
 	public    atomic.Pointer[http.ServeMux]
 	poll      time.Duration
-	feed      chan http.HandlerFunc // what the registry says next on its stream of events
+	feed      chan http.HandlerFunc // handlers for the next requests to the registry's event stream
 
-	clockError atomic.Int64 // how far the clock of the connector's store is ahead
+	clockError atomic.Int64 // offset added to the connector store's clock, in nanoseconds
 
 	mu          sync.Mutex
 	delivered   []customers.Event
@@ -54,7 +54,7 @@ type fixture struct {
 	log         bytes.Buffer
 }
 
-// connector is one run of the news reader and the webhook sender.
+// connector is one running instance of the updater and the webhook sender.
 type connector struct {
 	store *customers.Store
 	news  *updates.News
@@ -105,7 +105,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 	return s
 }
 
-// Write takes the connector's log.
+// Write collects the connector's log output.
 func (s *fixture) Write(line []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,7 +130,7 @@ var coffee = grant.Listing{
 
 func (s *fixture) start() { s.connector = s.startOn(s.rows) }
 
-// startOn starts a connector on these rows.
+// startOn starts a connector that uses rows as its database.
 func (s *fixture) startOn(rows storage.Rows) *connector {
 	r := s.Resolver()
 	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
@@ -192,7 +192,7 @@ func (c *connector) notify(provider registry.ID) int {
 	return c.serve("POST", "/.well-known/dcann-notices", fmt.Sprintf(`{"provider":%q}`, provider)).Code
 }
 
-// holder is a passport with purchases at a vault, and her grant for them.
+// holder is a passport with a purchases strand at a vault, and a grant for that strand.
 type holder struct {
 	gatetest.Passport
 	vault      *gatetest.Vault
@@ -201,7 +201,7 @@ type holder struct {
 	permission string
 }
 
-// newHolder makes a holder who has given a grant, of which the connector knows nothing.
+// newHolder creates a holder and deposits a grant for the shop at v. The connector is not told about the grant.
 func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.strand = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases)
@@ -234,7 +234,7 @@ func (s *fixture) newCustomer(v *gatetest.Vault, edits ...func(*grant.Content)) 
 	return h
 }
 
-// acceptOffer makes a holder who has accepted the offer.
+// acceptOffer creates a holder who has accepted the shop's offer.
 func (s *fixture) acceptOffer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	offer := rogue.Must(grant.ParseOffer(strings.TrimSpace(s.serve("GET", grant.PathOffers, "").Body.String())))
 	answer := func(c *grant.Content) { *c = offer.Request().Approve(v.ID, c.Paths, 1, 0, s.Now()) }
@@ -245,7 +245,7 @@ func subscribe(c *grant.Content) { c.Actions = append(c.Actions, grant.Subscribe
 
 func (s *fixture) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
 
-// move deposits a successor at another vault. It tells the old vault nothing.
+// move deposits a successor to the holder's grant at another vault, without informing the old vault.
 func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	next := &holder{Passport: h.Passport, vault: to, permission: h.permission}
 	next.strand = h.AddStrand(to, "purchases", registry.Granted, gatetest.Purchases)
@@ -256,14 +256,15 @@ func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	return next
 }
 
-// replace is move, but the old vault learns of the successor.
+// replace is like move, but also tells the old vault about the successor grant.
 func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
 	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
 	return next
 }
 
-// passAtGates is Pass for a test in which the connector then gets a token. The connector first forgets the gates' clocks.
+// passAtGates advances the clock like Pass, for tests in which the connector then requests a token. It first sleeps until the
+// connector has forgotten the gates' clock offsets.
 func (s *fixture) passAtGates(d time.Duration) {
 	time.Sleep(11 * time.Minute)
 	s.Pass(d)
@@ -275,7 +276,8 @@ func (s *fixture) awaitJobs() {
 	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
 }
 
-// drain waits until the connector has acted on all that a vault has to say now. It uses one more customer for that.
+// drain waits until the connector has processed a vault's whole grant feed. To find the end of the feed, it adds one more
+// customer and revokes that customer's grant.
 func (s *fixture) drain(v *gatetest.Vault) {
 	s.Helper()
 	last := s.newCustomer(v)
@@ -285,7 +287,8 @@ func (s *fixture) drain(v *gatetest.Vault) {
 	s.awaitJobs()
 }
 
-// expectEvents waits for the webhooks about a holder, and fails if the store has other events about her. It returns the last.
+// expectEvents waits for the webhooks about a holder, and fails unless they have exactly the given types. It also fails if the
+// store has further events about the holder. It returns the last event.
 func (s *fixture) expectEvents(h *holder, types ...string) (last customers.EventData) {
 	s.Helper()
 	about := func(all []customers.Event) (got []string) {
@@ -333,10 +336,10 @@ func (s *fixture) expectReadable(h *holder) {
 	}
 }
 
-// position numbers the events of announce.
+// position is the position counter for the events that announce sends.
 var position atomic.Uint64
 
-// announce lets the registry's events name a passport, and waits until the connector asks for the next.
+// announce sends an update event for a passport on the registry's event stream, and waits until the connector reconnects.
 func (s *fixture) announce(id registry.ID) {
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
@@ -347,7 +350,7 @@ func (s *fixture) announce(id registry.ID) {
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", wire.TypeNDJSON) }
 }
 
-// dump returns all keys and values of the rows.
+// dump returns all keys and values in the connector's database.
 func (s *fixture) dump() string {
 	var all strings.Builder
 	rogue.Must(0, s.rows.View(s.Context(), func(r storage.Reader) error {
@@ -359,7 +362,7 @@ func (s *fixture) dump() string {
 	return all.String()
 }
 
-// countRequests counts a vault's requests from now on.
+// countRequests returns a counter of the requests that v receives after the call.
 func countRequests(v *gatetest.Vault) *atomic.Int64 {
 	n := new(atomic.Int64)
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

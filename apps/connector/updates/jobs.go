@@ -26,8 +26,8 @@ const (
 	// pause leaves the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
-	// A failed job backs off for 1, 2, 4… seconds, up to an hour. These limits therefore drop it after about a month
-	// of outages, or a day of rejections.
+	// A failed job backs off for 1, 2, 4… seconds, up to an hour. With these attempt limits, a job is dropped after about a month
+	// of transient errors, or a day of rejections.
 	maxOutages, maxRefusals = 750, 36
 )
 
@@ -37,11 +37,11 @@ type runner struct {
 	offers *offers
 	counts *counts
 	all    sync.WaitGroup
-	turns  <-chan time.Time // each routine job consumes one tick
+	turns  <-chan time.Time // rate limiter: each routine job consumes one tick
 	busyAt atomic.Int64     // when the hardware security module last rejected a job, in Unix milliseconds
 
 	mu      sync.Mutex
-	running map[string]map[string]bool // by lane and key
+	running map[string]map[string]bool // the running jobs, by lane and job key
 }
 
 func (r *runner) run(ctx context.Context) {
@@ -61,7 +61,7 @@ func (r *runner) run(ctx context.Context) {
 	})
 }
 
-// fill starts as many due jobs as the lane has room for.
+// fill starts a lane's due jobs, until laneWidth jobs are running in that lane.
 func (r *runner) fill(ctx context.Context, lane string) {
 	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
 
@@ -78,7 +78,7 @@ func (r *runner) fill(ctx context.Context, lane string) {
 		r.running[lane][j.Key()] = true
 		r.all.Go(func() {
 			if r.attempt(ctx, j) != nil {
-				timeutil.Sleep(ctx, time.Second) // the store is failing, so the job is still due
+				timeutil.Sleep(ctx, time.Second) // the store failed, so the job is still due; avoid a busy loop
 			}
 
 			r.mu.Lock()
@@ -152,7 +152,7 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 		switch grant.ReasonOf(err) {
 		case grant.Revoked, grant.Expired, grant.EpochChanged, company.OfferEnded, company.WrongAnswer:
 			return nil
-		case grant.Replaced, company.FalseSuccessor: // its successor has a receipt of its own
+		case grant.Replaced, company.FalseSuccessor: // the successor grant is handled through its own receipt
 			return nil
 		}
 		return err
@@ -162,8 +162,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.Jobs().Do(ctx, j)
 }
 
-// inspect fetches a grant, and stores it if it succeeds a known grant or accepts an offer. It ignores other grants,
-// because a grant for a login's request is only admitted by that login.
+// inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants, because a
+// grant that was requested during a login is stored only by that login.
 func (r *runner) inspect(ctx context.Context, ref customers.Ref) error {
 	queue := r.config.Store.Jobs()
 	if held, err := queue.Holds(ctx, ref); held || err != nil {

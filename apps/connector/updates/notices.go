@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// notices handles notices from vaults. A notice is not trusted, and contains no address. It only makes the connector read
-// the change feed of a provider whose accreditation the registry proves.
+// notices handles the notices with which vaults announce changes. A notice is not trusted, and contains no address. It only makes
+// the connector read the grant feed of a provider whose accreditation the registry proves.
 type notices struct {
 	config Config
 	vaults *vaults
@@ -34,7 +34,7 @@ func newNotices(c Config, v *vaults, n *counts) *notices {
 
 func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var notice vault.Notice
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(10 * time.Second)) // not every server has deadlines
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(10 * time.Second)) // not every ResponseWriter supports deadlines
 	err := json.UnmarshalRead(io.LimitReader(r.Body, 1024), &notice)
 	provider, badID := registry.ParseID(string(notice.Provider))
 	if err != nil || badID != nil {
@@ -74,7 +74,7 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	return status, wait
 }
 
-// meet stores a provider if it is accredited, which starts a reader for its change feed. It ignores other providers.
+// meet stores a provider if it is accredited, which starts a reader for its grant feed. It ignores other providers.
 func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {

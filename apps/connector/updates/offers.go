@@ -70,8 +70,8 @@ func (o *offers) mount(mux *http.ServeMux) {
 	}
 }
 
-// returned treats the browser's return from the wallet as a notice, because not every gate sends one. Anyone can
-// send such a link to another person, so none of its parameters are forwarded to the application.
+// returned handles the browser's redirect back from the wallet. It treats the request as a notice, because not every gate sends
+// notices. Anyone can send such a link to another person, so none of its parameters are forwarded to the application.
 func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
 	offer, ok := o.byID[r.PathValue("id")]
 	if !ok {
@@ -88,7 +88,7 @@ func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, offer.RedirectURI, http.StatusSeeOther)
 }
 
-// accept admits the grant's holder if the grant accepts one of the offers.
+// accept adds the grant's holder as a customer, if the grant accepts one of the published offers.
 func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
 	offer, ok := o.byID[g.OfferID()]
 	if !ok {

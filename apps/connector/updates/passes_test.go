@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// These tests count the rows and the requests of the passes over all customers. Their clock is virtual.
+// These tests count the row writes and requests made by routine jobs, which scan all customers. They use a virtual clock.
 
-// onToken lets a vault call hook before it answers a request for a token under a grant.
+// onToken makes a vault call hook before it handles each token request for a grant.
 func onToken(v *gatetest.Vault, hook func(*http.Request, grant.Name)) {
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -38,7 +38,7 @@ func onToken(v *gatetest.Vault, hook func(*http.Request, grant.Name)) {
 	}))
 }
 
-// requestLog has the times of requests.
+// requestLog records request times.
 type requestLog struct {
 	mu    sync.Mutex
 	times []time.Time
@@ -99,14 +99,16 @@ func newCountedFixture(t *testing.T) (*fixture, *writeCounter) {
 	return s, counter
 }
 
-// restartAfter stops the connector, lets time pass, and starts it on the rows. A running one would keep the gates' old clock.
+// restartAfter stops the connector, advances the clock by d, and restarts the connector on rows. A connector that kept running
+// would still use the gates' old clock offsets.
 func (s *fixture) restartAfter(d time.Duration, rows storage.Rows) {
 	s.stop()
 	s.Pass(d)
 	s.connector = s.startOn(rows)
 }
 
-// pauseAll makes n customers, and restores their vault without its journal. It returns when all are suspended.
+// pauseAll creates n customers, and restores their vault without its revocation journal, which pauses their grants. It returns
+// when the connector has suspended all of them.
 func (s *fixture) pauseAll(n int) (all []*holder) {
 	for range n {
 		all = append(all, s.newCustomer(s.vault))
@@ -130,7 +132,8 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 	return all
 }
 
-// A change of the company's scope checks each grant once. All vaults share one pace, and the connector looks up no holder.
+// When the company's accredited scope changes, the connector checks each grant once. All vaults share one rate limit, and the
+// connector does not look up the holders.
 func TestNewScopeIsCheckedAtOnePace(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		const n = 12
@@ -140,7 +143,7 @@ func TestNewScopeIsCheckedAtOnePace(t *testing.T) {
 		for i := range n {
 			all = append(all, s.newCustomer(vaults[i%2]))
 		}
-		s.restartAfter(time.Minute, counter) // the checks after the sign-ins are due
+		s.restartAfter(time.Minute, counter) // the checks scheduled by the sign-ins become due
 		s.awaitJobs()
 
 		lookups := func() (sum int) {
@@ -175,7 +178,7 @@ func TestPausedGrantsAreRecheckedAtThePace(t *testing.T) {
 		const n = 10
 		s, counter := newCountedFixture(t)
 		s.pauseAll(n)
-		s.restartAfter(time.Minute, counter) // the checks after the sign-ins are due
+		s.restartAfter(time.Minute, counter) // the checks scheduled by the sign-ins become due
 		s.awaitJobs()
 
 		var tokens requestLog
@@ -191,7 +194,7 @@ func TestPausedGrantsAreRecheckedAtThePace(t *testing.T) {
 	})
 }
 
-// More rechecks hang than a lane has room for. A job from the same vault's news runs all the same.
+// Hanging rechecks fill their whole lane. A job from the same vault's grant feed must still run.
 func TestNewsDoNotWaitBehindAPass(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -224,7 +227,7 @@ func TestPassPausesForABusyModule(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.pauseAll(3)
-		s.restartAfter(time.Minute, s.rows) // the checks after the sign-ins are due
+		s.restartAfter(time.Minute, s.rows) // the checks scheduled by the sign-ins become due
 		s.awaitJobs()
 
 		s.stop()
@@ -247,13 +250,14 @@ func TestPassPausesForABusyModule(t *testing.T) {
 	})
 }
 
-// Her access stays usable without her registry, whether the pass has reached her vault or not.
+// After a routine grant check, the cached access is still usable without a registry lookup, even if the vault was down during the
+// check.
 func TestPassKeepsACachedAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, vaultDown := range []bool{false, true} {
 			s := newFixture(t)
 			h := s.newCustomer(s.vault)
-			s.restartAfter(time.Minute, s.rows) // the check after the sign-in is due
+			s.restartAfter(time.Minute, s.rows) // the check scheduled by the sign-in becomes due
 			s.awaitJobs()
 			s.stop()
 			s.expectReadable(h)

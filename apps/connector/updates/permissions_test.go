@@ -33,7 +33,7 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 		if got.Permission != h.permission || got.DeleteBy.Sub(s.Now().Add(30*day)).Abs() > time.Hour {
 			t.Errorf("got %+v, want the permission %s, and deletion in 30 days", got, h.permission)
 		}
-		if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // although its token is cached
+		if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // fails even though the grant's token is cached
 			t.Errorf("Access after the revocation: got %v, want Revoked", err)
 		}
 
@@ -47,7 +47,7 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
-		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates send no notice to a name under .example
+		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates do not send notices to .example domains
 		s.Site(s.shop.Domain, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 		s.start()
 		h := s.newCustomer(s.vault, subscribe)
@@ -59,8 +59,8 @@ func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 	})
 }
 
-// The connector hears of a grant twice: at the login (admit), and in the vault's receipts (which drain has it read). Either
-// order must raise one event "granted". A receipt alone creates no customer.
+// The connector learns of a grant twice: at the login (admit), and from the vault's receipt (read during drain). Either order
+// must raise exactly one "granted" event. A receipt alone creates no customer.
 func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -72,8 +72,8 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 		s.drain(s.vault)
 
 		s.admit("shop", receiptFirst)
-		s.admit("shop", loginFirst) // on another device
-		s.admit("shop", revoked)    // the login verified it before the revocation, whose receipt was read and ignored
+		s.admit("shop", loginFirst) // a second login, on another device
+		s.admit("shop", revoked)    // a login that verified the grant just before its revocation
 		s.drain(s.vault)
 
 		s.expectEvents(receiptFirst, "granted")
@@ -100,15 +100,15 @@ func TestSuccessorGrantKeepsPermission(t *testing.T) {
 
 		s.stop()
 		h = s.replace(h, third)
-		s.revoke(h) // before the connector has seen it
+		s.revoke(h) // before the connector has seen the successor
 		s.start()
 		s.notify(second.ID)
 		s.expectEvents(h, "granted", "replaced", "revoked")
 	})
 }
 
-// The old vault cannot name the successors, so the connector must match them itself. It must not accept one that widens the
-// grant, or one of a revoked grant.
+// The old vault is down and cannot report the successor grants, so the connector must match them itself. It must not accept a
+// successor that widens the grant, or that replaces a revoked grant.
 func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -117,7 +117,7 @@ func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 		revoked := s.newCustomer(dead)
 		widened := s.newCustomer(dead)
 		copied := s.newCustomer(s.vault)
-		s.replace(copied, dead) // this holder later moves from an outdated copy
+		s.replace(copied, dead) // the later move starts from the already replaced grant
 		s.revoke(revoked)
 		s.drain(s.vault)
 		s.drain(dead)
@@ -151,7 +151,7 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 		copied := s.newCustomer(s.vault)
 		stays := s.newCustomer(s.vault)
 		other := s.newCustomer(dead)
-		s.replace(copied, dead) // this holder later moves from an outdated copy
+		s.replace(copied, dead) // the later move starts from the already replaced grant
 		s.drain(s.vault)
 
 		// While the connector is stopped, holders move their grants and revoke the successors.
@@ -164,7 +164,7 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 		renewal := moved.Give(next, moved.grant.Successor(s.Now()))
 		rogue.Must(moved.At(next).Replace(s.Context(), moved.grant.Name, renewal))
 		rogue.Must(moved.At(next).Revoke(s.Context(), renewal.Name))
-		s.revoke(s.newHolder(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // by somebody else
+		s.revoke(s.newHolder(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // a successor signed by another holder
 		revoked := s.Now()
 
 		s.Pass(2 * time.Hour)
@@ -221,8 +221,8 @@ func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 	})
 }
 
-// "expiring" is raised some days before a grant ends, but not before half of its life. h has a grant for 90 days, and short
-// one for 2 days. Pass advances the clock: to about day 1, 84, 91 and 151.
+// The "expiring" event is raised some days before a grant ends, but not before half of its lifetime. The grant of h lasts 90
+// days, and the grant of short lasts 2 days. The clock advances to about day 1, 84, 91 and 151.
 func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -252,7 +252,8 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 
-		// The holder removes the strand from the passport. The connector asks the vault 90 seconds after it hears of that.
+		// The holder removes the strand from the passport. The connector checks with the vault 90 seconds after the registry
+		// event.
 		h.Swap(h.strand.Digest, "")
 		s.announce(h.ID)
 		s.Pass(91 * time.Second)
@@ -263,7 +264,7 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		// The holder adds the strand again.
 		h.Swap("", h.strand.Digest)
 		s.stop()
-		s.Pass(61 * time.Minute) // the check comes without any event
+		s.Pass(61 * time.Minute) // the periodic recheck runs without a registry event
 		s.start()
 		s.expectEvents(h, "granted", "suspended", "resumed")
 		s.expectReadable(h)
@@ -335,7 +336,7 @@ func TestGatesWordAloneEndsNoPermission(t *testing.T) {
 	})
 }
 
-// The applications shop and club share one grant. It is revoked at the vault only when neither uses it any more.
+// The applications shop and club share one grant. It is revoked at the vault only when neither application uses it.
 func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -359,7 +360,7 @@ func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 	})
 }
 
-// token asks the holder's vault for an access token, and returns its error.
+// token requests an access token from the holder's vault, and returns only the error.
 func (s *fixture) token(h *holder) error {
 	_, err := h.vault.Client().Token(s.Context(), s.shop.Signer, vault.ScopeOf(h.grant.Name))
 	return err
@@ -403,7 +404,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
 			t.Errorf("the access shows %v, want the phone number", shown[0].Claims)
 		}
-		s.awaitJobs() // the connector follows a country only once it has proved a record there
+		s.awaitJobs() // the connector follows a country only after verifying a record from it
 
 		// Make jobs fail, so that the log has errors about this customer.
 		s.World.Fail(h.ID, gatetest.Down)

@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// revokeUnseenSuccessor stops the connector, and lets the holder revoke a successor at a new vault, which it returns.
-// Her old vault still honours the grant, as after an abandoned move.
+// revokeUnseenSuccessor stops the connector, deposits a successor grant at a new vault, and revokes it there. It returns the new
+// vault. The old vault still honours the original grant, as after an abandoned move.
 func (s *fixture) revokeUnseenSuccessor(h *holder) *gatetest.Vault {
 	s.expectEvents(h, "granted")
 	s.stop()
 
 	next := s.Vault(nil)
 	s.revoke(s.move(h, next))
-	s.Refresh() // the old gate must ask the registry too
+	s.Refresh() // makes the old gate query the registry again too
 	return next
 }
 
-// learnFrom starts the connector, and lets it work on a vault's news for two minutes of the bubble's clock.
+// learnFrom starts the connector, and lets it process a vault's grant feed for two minutes of virtual time.
 func (s *fixture) learnFrom(v *gatetest.Vault) {
 	s.start()
 	s.notify(v.ID)
@@ -105,7 +105,7 @@ func TestRevokedSuccessorEndsPermissionAtVaultThatIsGone(t *testing.T) {
 	}
 }
 
-// The runner drops a job that fails for too long, and a revocation must not be lost that way.
+// The runner drops a job that keeps failing, but that must not lose a revocation.
 func TestEndlessOutageDelaysRevocationByADayAndKeepsItsDate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -114,7 +114,7 @@ func TestEndlessOutageDelaysRevocationByADayAndKeepsItsDate(t *testing.T) {
 		revoked := s.Now()
 
 		h.vault.Serve(http.HandlerFunc(limitRate))
-		s.Pass(2 * day) // a stopped connector uses up none of the wait
+		s.Pass(2 * day) // time while the connector is stopped does not count towards the wait
 		s.learnFrom(next)
 
 		var waited time.Duration

@@ -40,7 +40,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 		s.rows = rows
 		s.start()
 		connectors = append(connectors, s.connector)
-		s.expectEvents(s.newCustomer(s.vault), "granted") // so the first one leads
+		s.expectEvents(s.newCustomer(s.vault), "granted") // ensures that the first connector becomes the leader
 	}
 
 	var holders []*holder
@@ -74,10 +74,10 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	})
 
 	connectors[0].stop()
-	s.drain(s.vault) // needs jobs and webhooks, so the second one leads now
+	s.drain(s.vault) // succeeds only if the second connector has become the leader
 }
 
-// The registry is a real node here, because the connector takes a position in its events from the size of a proof.
+// This test needs a real registry node, because the connector derives its event stream position from the log size in a proof.
 func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	t.Parallel()
 
@@ -136,7 +136,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 
 	// Sign in with both devices.
 	shop := company.New(grant.Signer{}, r, company.Options{})
-	ago := time.Minute // so that the checks which follow a sign-in are due at once
+	ago := time.Minute // backdates the sign-ins, so that the checks they schedule are due immediately
 	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{
 		Applications: []customers.Application{{ID: "shop"}},
 		Now:          func() time.Time { return time.Now().Add(-ago) },

@@ -1,9 +1,9 @@
-// Package updates keeps a connector's customers up to date. It reads each vault's change feed on every notice and at a
-// slow polling interval (vaults.go). It follows the registries for changes to customers' keys (feeds.go). It runs the
-// stored jobs that both create (jobs.go), and publishes the company's offers (offers.go).
+// Package updates keeps a connector's customers up to date. It reads each vault's grant feed on every notice and at a slow
+// polling interval (vaults.go). It follows the registries' event streams for changes to customers' keys (feeds.go). It runs the
+// jobs that those two readers store (jobs.go), and publishes the company's offers (offers.go).
 //
-// Each vault and each country has its own goroutines, so none blocks another. Every connector handles notices.
-// If several connectors share a store, only the leader polls, follows registries and runs jobs.
+// Each vault and each country has its own goroutines, so none blocks another. Every connector handles notices. If several
+// connectors share a store, only the leader polls, follows registries and runs jobs.
 package updates
 
 import (
@@ -31,11 +31,11 @@ import (
 // DefaultPoll is the default of Config.Poll.
 const DefaultPoll = 5 * time.Minute
 
-// Config has the settings of News.
+// Config configures an Updater.
 type Config struct {
 	Store    *customers.Store
 	Company  *company.Company
-	ID       registry.ID // the company's
+	ID       registry.ID // the company's ID
 	Resolver *resolver.Resolver
 
 	// Admissions verifies the grants that accept offers, and must not accept stale proofs. Default: Company.
@@ -44,7 +44,7 @@ type Config struct {
 	// Trust is the resolver's trust configuration, which lists the nodes whose events are followed. If
 	// it is nil, no registry is followed.
 	Trust resolver.Trust
-	// Transport reaches those nodes, like resolver.Options.Transport. It may be nil.
+	// Transport is used for requests to registry nodes, like resolver.Options.Transport. It may be nil.
 	Transport http.RoundTripper
 
 	Poll    time.Duration  // how often each vault is read without a notice; default DefaultPoll
@@ -56,7 +56,7 @@ type Config struct {
 	Log *slog.Logger // default: none
 }
 
-// News is the connector's background work, with the HTTP handlers that trigger it.
+// Updater runs the connector's background work, and provides the HTTP handlers that trigger it.
 type News struct {
 	config  Config
 	vaults  *vaults
@@ -68,7 +68,7 @@ type News struct {
 
 type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures atomic.Uint64 }
 
-// New checks the offers. It does no I/O.
+// New validates the offers and returns an Updater. It does no I/O.
 func New(c Config) (*News, error) {
 	c.Poll = cmp.Or(c.Poll, DefaultPoll)
 	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
@@ -91,7 +91,7 @@ func (n *News) Mount(mux *http.ServeMux) {
 	n.offers.mount(mux)
 }
 
-// Run works until ctx ends.
+// Run does the background work until ctx is canceled.
 func (n *News) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -114,24 +114,23 @@ func (n *News) prune(ctx context.Context) {
 	}
 }
 
-// Stats are numbers for metrics. The counters run from the start of the process.
+// Stats holds the values that the connector exports as metrics. Counters start at zero when the process starts.
 type Stats struct {
-	Notices, NoticesRefused uint64 // notices received, and how many of them were rejected for a retry
-	Fetches, FetchFailures  uint64 // pages of change feeds
+	Notices, NoticesRefused uint64 // notices received, and those rejected with 429 or 503
+	Fetches, FetchFailures  uint64 // grant feed requests, and those that failed
 	JobFailures             uint64
 
-	VaultsFailing int // vaults with permissions whose last fetch has failed
-	FeedsFailing  int // registries whose events cannot be followed now
+	VaultsFailing int // vaults that hold grants, and whose last fetch failed
+	FeedsFailing  int // registries whose event stream is currently failing
 }
 
-// Stats returns the current values.
 func (n *News) Stats() Stats {
 	c := &n.counts
 	return Stats{c.notices.Load(), c.noticesRefused.Load(), c.fetches.Load(), c.fetchFailures.Load(), c.jobFailures.Load(),
 		n.vaults.failing.count(), n.feeds.failing.count()}
 }
 
-// VaultCauses lists the distinct causes of Stats.VaultsFailing.
+// VaultFailureCauses lists the distinct errors of the vaults counted in Stats.VaultsFailing.
 func (n *News) VaultCauses() string {
 	var causes []string
 	for _, stored := range n.vaults.failing.names.Range {

@@ -17,10 +17,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// retries is how often a failed fetch is retried, after 1, 2, 4… seconds, before it is left to polling.
+// retries is how many times a failed fetch is retried, after 1, 2, 4… seconds. After that, the reader waits for the next poll or
+// notice.
 const retries = 5
 
-// vaults has one reader for each stored provider.
+// vaults runs one grant feed reader for each stored provider.
 type vaults struct {
 	config  Config
 	sources customers.Sources
@@ -62,8 +63,8 @@ func (v *vaults) run(ctx context.Context) {
 	})
 }
 
-// poll periodically fetches all change feeds, in case a notice was lost. It also detects changes in
-// the accreditation of the providers and the company.
+// poll periodically fetches all grant feeds, in case a notice was lost. It also detects changes in the accreditation of the
+// providers and the company.
 func (v *vaults) poll(ctx context.Context) {
 	for timeutil.Sleep(ctx, v.config.Poll) {
 		providers, _ := v.sources.Vaults(ctx)
@@ -76,7 +77,8 @@ func (v *vaults) poll(ctx context.Context) {
 	}
 }
 
-// stand stores a digest of the provider's and the company's accreditation. After a failure, the next poll tries again.
+// storeAccreditation stores a digest of the provider's and the company's accreditation. After a failure, the next poll tries
+// again.
 func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 	vault := resolver.Party(v.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	own := resolver.Party(v.config.Resolver.Find(ctx, string(v.config.ID), resolver.Query{RecordOnly: true}))
@@ -86,7 +88,7 @@ func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 	}
 }
 
-// read fetches a provider's change feed immediately, and then on each signal from wanted.
+// read fetches a provider's grant feed immediately, and then on each signal from wanted.
 func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
 	for failed := 0; ctx.Err() == nil; {
 		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {
@@ -114,7 +116,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 	}
 }
 
-// fetch reads and stores one page, and reports whether there may be another.
+// fetch reads and stores one page of a provider's grant feed, and reports whether there may be another.
 func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, err error) {
 	row, used, err := v.sources.Vault(ctx, provider)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
-	workers    = 32 // for first attempts, and as many for retries
+	workers    = 32 // the number of workers for first attempts, and also for retries
 	minRetries = 4  // the minimum concurrency of retries; each successful retry doubles the concurrency, and each failure halves it
 
 	maxWait    = 5 * time.Minute        // the maximum backoff between an event's retries, which starts at one second
@@ -21,8 +21,8 @@ const (
 	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
 )
 
-// queue orders the pending events of one application. A customer's line is always in exactly one state: held by a
-// worker, in a ready list, or waiting for its retry timer.
+// queue orders the pending events of one application. Each customer's backlog is always in exactly one state: held by a worker,
+// in a ready list, or waiting for its retry timer.
 type queue struct {
 	deliver func(ctx context.Context, id string) (taken bool, wait time.Duration)
 
@@ -32,25 +32,26 @@ type queue struct {
 	down         time.Time // the time of the first failure since the last success, or zero
 }
 
-// line is the pending events of one customer.
+// customerBacklog holds the pending events of one customer, in order.
 type line struct {
 	customer   registry.ID
 	ids        []string
 	revocation string    // the ID of the last revocation in ids, if any
 	failures   int       // failed attempts for the first event
-	failed     time.Time // the time of the first of those attempts
+	failed     time.Time // the time of the first failed attempt for that event
 	timer      *time.Timer
 	deferred   bool          // the timer was set by Retry-After
-	place      *list.Element // in one of the lists, or nil
+	place      *list.Element // the element in a ready list, or nil
 }
 
-// urgent reports whether a revocation waits in the line.
+// urgent reports whether the backlog contains a revocation.
 func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
 
-// ready holds the lines that are waiting for a worker. Urgent lines go first, and each list is first in, first out.
+// ready holds the customer backlogs that are waiting for a worker. Urgent backlogs go first, and each list is first in, first
+// out.
 type ready struct {
 	urgent, others list.List
-	busy, width    int // the current and the maximum number of workers for these lines
+	busy, width    int // the current and the maximum number of busy workers
 	changed        *sync.Cond
 }
 
@@ -63,7 +64,7 @@ func (r *ready) push(l *line) {
 	r.changed.Signal()
 }
 
-// promote moves a line that has just become urgent.
+// promote moves a backlog that has just become urgent to the urgent list.
 func (r *ready) promote(l *line) {
 	r.others.Remove(l.place)
 	r.push(l)
@@ -106,15 +107,15 @@ func (q *queue) add(events []customers.Pending) {
 	}
 }
 
-// wake cancels a line's backoff, unless the application requested the wait with Retry-After.
+// wake cancels a backlog's backoff, unless the application requested the wait with Retry-After.
 func (q *queue) wake(l *line) {
 	if l.timer != nil && !l.deferred && l.timer.Stop() {
 		q.retry.push(l)
 	}
 }
 
-// noteOutcome wakes all lines at the first success after an outage. It ignores failures shorter than minOutage, or any
-// success would cancel the backoff of the lines that keep failing.
+// noteOutcome tracks outages, and wakes all backlogs at the first success after an outage. It ignores outages shorter than
+// minOutage. Otherwise every success would cancel the backoff of customers whose webhooks keep failing.
 func (q *queue) noteOutcome(taken bool) {
 	if q.down.IsZero() {
 		q.down = time.Now()
@@ -173,7 +174,7 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 	}
 }
 
-// next waits for a line, and returns it with its first event. It returns nil once ctx has ended.
+// next waits for a ready backlog, and returns it with the ID of its first event. It returns nil once ctx has ended.
 func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -185,11 +186,11 @@ func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	}
 
 	from.busy++
-	lines := &from.urgent
-	if lines.Len() == 0 {
-		lines = &from.others
+	waiting := &from.urgent
+	if waiting.Len() == 0 {
+		waiting = &from.others
 	}
-	l := lines.Remove(lines.Front()).(*line)
+	l := waiting.Remove(waiting.Front()).(*line)
 	l.place = nil
 	return l, l.ids[0]
 }

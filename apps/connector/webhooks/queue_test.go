@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/apps/connector/customers"
 )
 
-// The application is down for ten minutes, and asks for an hour's wait for c. Then a revocation comes for a and for c.
+// The application is down for ten minutes, and returns a Retry-After of one hour for customer c. Then revocations arrive for
+// customers a and c. Only c's events must keep waiting.
 func TestRevocationAndRecoveryEndTheBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool

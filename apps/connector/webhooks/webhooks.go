@@ -35,12 +35,13 @@ const (
 	secretPrefix  = "whsec_"
 	maxRetryAfter = time.Hour
 	failingAfter  = 5 * time.Minute // how long an event must keep failing to set Stats.Failing
-	minSecret     = 24              // bytes, as the specification says
+	minSecret     = 24              // in bytes; the minimum set by Standard Webhooks
 )
 
-// Config has the settings of a Sender.
+// Config configures a Sender.
 type Config struct {
-	// Transport reaches the applications. The operator has chosen their addresses, so the default allows private ones.
+	// Transport is used for requests to the applications. The default allows private addresses, because the operator configures
+	// the webhook URLs.
 	Transport http.RoundTripper
 
 	Log *slog.Logger // default: none
@@ -60,21 +61,21 @@ type endpoint struct {
 	outbox           customers.Outbox
 	client           *http.Client
 	log              *slog.Logger
-	lastError        atomic.Value // a string
+	lastError        atomic.Value // the last error's message, as a string
 
 	queue             atomic.Pointer[queue] // nil unless this connector is the leader
 	delivered, failed atomic.Uint64
 	warned            atomic.Int64 // when a failure was last logged, in seconds since 1970
 }
 
-// NewSecret returns a secret for a webhook.
+// NewSecret returns a random secret for signing webhooks.
 func NewSecret() string {
 	var key [32]byte
 	rand.Read(key[:])
 	return secretPrefix + base64.StdEncoding.EncodeToString(key[:])
 }
 
-// New checks the webhooks of the store's applications. It does no I/O.
+// New validates the webhook URL and secret of each application in the store, and returns a Sender. It does no I/O.
 func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
 		t := outbound.New(nil)
@@ -135,7 +136,7 @@ func (s *Sender) Run(ctx context.Context) {
 	})
 }
 
-// run feeds a queue from the outbox.
+// run reads the application's outbox into a queue, and delivers its events until ctx ends.
 func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	q := newQueue(e.deliver)
 	e.queue.Store(q)
@@ -149,7 +150,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	store.Watch(ctx, func() {
 		for {
 			some, err := e.outbox.After(ctx, after)
-			if err != nil || len(some) == 0 { // package news logs store errors
+			if err != nil || len(some) == 0 { // package updates logs store errors
 				return
 			}
 			q.add(some)
@@ -158,11 +159,11 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	})
 }
 
-// deliver posts one event, and reports whether it is finished. If not, wait is the delay that the
-// application requested.
+// deliver posts one event, and reports whether the event needs no further attempts. If it must be retried, wait is the delay that
+// the application requested.
 func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time.Duration) {
 	event, err := e.outbox.Event(ctx, id)
-	if errors.Is(err, customers.ErrNotFound) { // the customer was forgotten
+	if errors.Is(err, customers.ErrNotFound) { // the customer has been deleted
 		return true, 0
 	}
 	if err == nil {
@@ -222,19 +223,19 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 	return 0, nil
 }
 
-// Stats are an application's numbers for metrics. The counters run from the start of the process.
+// Stats holds the webhook metrics of one application. Counters start at zero when the process starts.
 type Stats struct {
-	Delivered, Failed uint64 // attempts
+	Delivered, Failed uint64 // successful and failed delivery attempts
 
 	// The number of pending events, and the age of the oldest. Both are 0 unless this connector is the leader.
 	Pending int
 	Oldest  time.Duration
 
 	Failing bool   // a pending event has been failing for at least five minutes
-	Cause   string // with Failing: the error of the last failed attempt
+	Cause   string // the error of the last failed attempt; set only if Failing is true
 }
 
-// Stats returns the numbers of each application that has a webhook.
+// Stats returns the metrics of each application that has a webhook, by application ID.
 func (s *Sender) Stats() map[string]Stats {
 	all := map[string]Stats{}
 	for _, e := range s.endpoints {

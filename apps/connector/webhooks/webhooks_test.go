@@ -37,7 +37,7 @@ type fixture struct {
 	mu         sync.Mutex
 	status     func(registry.ID) int
 	retryAfter string
-	delay      time.Duration // of each response
+	delay      time.Duration // how long each response takes
 	attempts   int
 	delivered  []customers.Event
 }
@@ -49,7 +49,7 @@ func openStore(t *testing.T, a customers.Application) *customers.Store {
 		customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
 }
 
-// withSender runs test beside a running sender. status gives the application's response to each customer's webhooks.
+// withSender runs test with a running Sender. status returns the application's HTTP status for each customer's webhooks.
 func withSender(t *testing.T, status func(registry.ID) int, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fixture{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
@@ -72,7 +72,7 @@ func withSender(t *testing.T, status func(registry.ID) int, test func(*fixture))
 	})
 }
 
-// RoundTrip plays the application.
+// RoundTrip acts as the application that receives the webhooks.
 func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	body := rogue.Must(io.ReadAll(r.Body))
 	e := customers.Event{}
@@ -106,7 +106,7 @@ func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer.Result(), nil
 }
 
-// hang is the status of an application that never responds.
+// hang is a fake status that makes the application never respond.
 const hang = 0
 
 func passport(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
@@ -126,7 +126,7 @@ func (s *fixture) raise(customer int) {
 	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
-// deliveredAfter lets time pass, and returns the events delivered until then.
+// deliveredAfter advances the clock by d, and returns all events delivered so far.
 func (s *fixture) deliveredAfter(d time.Duration) []customers.Event {
 	time.Sleep(d)
 	synctest.Wait()
@@ -174,7 +174,7 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 	})
 }
 
-// The webhooks of 100 customers keep failing. That of customer 0 must still be delivered at once.
+// The webhooks of 100 customers keep failing. The webhook of customer 0 must still be delivered immediately.
 func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	for _, failure := range []int{hang, http.StatusFound, http.StatusGone} {
 		status := func(id registry.ID) int {
@@ -199,7 +199,7 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	}
 }
 
-// acceptSlowly lets the application take a second for each webhook.
+// acceptSlowly makes the application accept every webhook, with a delay of one second.
 func (s *fixture) acceptSlowly() {
 	s.acceptAll()
 	s.mu.Lock()
@@ -207,7 +207,8 @@ func (s *fixture) acceptSlowly() {
 	s.delay = time.Second
 }
 
-// 32 workers deliver 320 fresh webhooks in ten seconds. Retries may take three more, in which they widen from 4 to 32.
+// 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer, while their concurrency grows from 4
+// to 32.
 func TestFailedWebhooksDrainAsFastAsFreshOnes(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		const n = 320
@@ -223,7 +224,8 @@ func TestFailedWebhooksDrainAsFastAsFreshOnes(t *testing.T) {
 	})
 }
 
-// The last of 320 customers revokes, while her first event and those of the others wait, as fresh or as failed ones.
+// The last of 320 customers revokes a grant while every customer's first event is still queued, either for its first attempt or
+// for a retry. That customer's events must be delivered ahead of the others.
 func TestRevocationPassesOtherCustomersWebhooks(t *testing.T) {
 	for _, outage := range []bool{false, true} {
 		withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
