@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// hardwareModule holds a gate's key, and can fail or be slow.
+// hardwareModule is a fake HSM that signs with the gate's key. A test can make it fail or be slow.
 type hardwareModule struct {
 	down       atomic.Bool
 	beforeSign atomic.Pointer[func()]
@@ -46,7 +46,7 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 		s := newScene(t, module.configure)
 		g := s.giveGrant(nil)
 		shop := s.shopSession(g)
-		s.noError(s.read(shop)) // further reads of this access need no signature
+		s.noError(s.read(shop)) // signs the receipt, so later reads need no signature
 
 		module.down.Store(true)
 		_, err := s.holder().Revoke(s.Context(), g.Name)
@@ -58,7 +58,7 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 		s.vault.Serve(s.vault.Sibling())
 		s.wantReason(grant.Revoked, s.read(shop))
 
-		time.Sleep(time.Minute) // virtual time, in which the job fails
+		time.Sleep(time.Minute) // virtual time, during which the retries to sign the receipt fail
 		module.down.Store(false)
 		time.Sleep(time.Minute)
 		s.equal("receipts", s.events(s.holder()), "granted read revoked")
@@ -87,7 +87,7 @@ func TestNothingPassesWithoutReceiptWhileSignerIsDown(t *testing.T) {
 	})
 }
 
-// The signer itself writes to the store here. That would never return if it were called inside a transaction.
+// The signer's hook writes to the store, which would deadlock if the gate signed inside a transaction.
 func TestSlowSignerHoldsUpNoOtherWrite(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule
@@ -113,7 +113,8 @@ func TestSlowSignerHoldsUpNoOtherWrite(t *testing.T) {
 	})
 }
 
-// Forty reads of two strands under one grant begin at once. They need one signature for each strand, or one failed attempt.
+// Forty reads of two strands start at once, under one grant. Together they must cause one signature for each strand, or a single
+// failed attempt while the signer is down.
 func TestParallelReadsShareASignature(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule

@@ -19,10 +19,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// storeScene is a scene with a journal, in which a test can replace the gate's stores: its rows, and its files.
+// storeScene is a scene with a revocation journal, in which a test can replace the gate's database and its file storage.
 type storeScene struct {
 	*scene
-	fill func(*gate.Config) // gives a configuration empty stores of that kind, where it has none
+	fill func(*gate.Config) // fills in the config's missing stores with empty ones of the kind under test
 }
 
 func storeSceneIn(w *gatetest.World, fill func(*gate.Config)) storeScene {
@@ -45,8 +45,8 @@ var storeRules = map[string]func(storeScene){
 	"replayed erase":  checkReplayedEraseRemovesOrphans,
 }
 
-// A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore brings back
-// nothing that was erased. Each rule runs with the files in a directory, and at an upstream WebDAV server.
+// A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore never brings back erased
+// data. Each rule runs twice: with the files in a directory, and with the files at an upstream WebDAV server.
 func TestStoreRules(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
@@ -76,7 +76,7 @@ func TestWrongFilesAreRefusedOnSharedStore(t *testing.T) {
 	})
 }
 
-// noRows, noFiles and noStores tell configWith which stores to replace by empty ones.
+// noRows, noFiles and noStores clear stores in a configuration, so that configWith replaces them with empty ones.
 func noRows(c *gate.Config)  { c.Rows = nil }
 func noFiles(c *gate.Config) { c.Blobs, c.Upstream = nil, nil }
 func noStores(c *gate.Config) {
@@ -84,7 +84,7 @@ func noStores(c *gate.Config) {
 	noFiles(c)
 }
 
-// configWith returns the gate's configuration, with empty stores in place of those that drop takes out.
+// configWith returns the gate's configuration, with empty stores in place of the stores that drop clears.
 func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
 	c := s.vault.Config
 	drop(&c)
@@ -108,7 +108,7 @@ func (s storeScene) start(c gate.Config) {
 func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 	s.Helper()
 	s.stop()
-	for range 2 { // a service manager tries again
+	for range 2 { // a service manager would retry the start
 		g, err := gate.New(s.Context(), c)
 		if err == nil {
 			g.Close()
@@ -125,7 +125,7 @@ func (s storeScene) backup(withFiles bool) []byte {
 	return b.Bytes()
 }
 
-// restore fills the stores of c, starts the gate on them, and promotes it.
+// restore restores the backup into the stores of c, starts the gate on them, and promotes it.
 func (s storeScene) restore(backup []byte, c gate.Config) {
 	s.Helper()
 	s.stop()
@@ -143,22 +143,22 @@ func checkWrongStoreRefused(s storeScene) {
 	empty := s.configWith(noStores)
 	s.wantStartRefused(empty, "had customers")
 
-	// The same holds for a second gate with a new journal.
+	// A second gate with a new revocation journal must refuse an empty store too.
 	sibling := first
 	sibling.Revocations += "-sibling"
-	if sibling.Blobs != nil { // the journal is gone with the store
+	if sibling.Blobs != nil { // simulate losing the journal together with the database
 		s.wantStartRefused(s.configWith(func(c *gate.Config) {
 			c.Rows = nil
 			c.Revocations = sibling.Revocations
 		}), "has this gate's files")
 	}
 
-	s.start(sibling) // it writes nothing itself
+	s.start(sibling) // this gate makes no write of its own
 	s.wantStartRefused(s.configWith(noStores), "had customers")
 	s.start(first)
 	s.equal("lost spans", len(s.lostSpans()), 0)
 
-	// And with the ".seen" file of an earlier release, which has one line or none.
+	// The empty store is also refused if the ".seen" file is in an earlier release's format, with one line or none.
 	must(s.holder().Revoke(s.Context(), s.giveGrant(nil).Name))
 	s.stop()
 	seen := first.Revocations + ".seen"
@@ -169,7 +169,7 @@ func checkWrongStoreRefused(s storeScene) {
 		s.wantStartRefused(empty, "had customers")
 	}
 
-	// After a restore into the empty store, the first store is the wrong one.
+	// Once the backup is restored into the empty store, the gate must refuse the original store.
 	empty.Upstream = first.Upstream
 	s.restore(backup, empty)
 	s.noError(s.read(s.holder()))
@@ -177,7 +177,7 @@ func checkWrongStoreRefused(s storeScene) {
 	s.wantStartRefused(first, "another store")
 }
 
-// checkWrongFilesRefused starts the gate with the right rows, but with another kind of file storage, or an empty one.
+// checkWrongFilesRefused checks that a gate with the right database notices file storage that is empty or of the wrong kind.
 func checkWrongFilesRefused(s storeScene) {
 	right := s.vault.Config
 	other := s.vault.Config
@@ -185,7 +185,7 @@ func checkWrongFilesRefused(s storeScene) {
 
 	noFiles(&other)
 	if right.Blobs != nil {
-		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // it gets no request
+		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // never contacted
 		s.wantStartRefused(other, "would hide")
 		s.wantStartRefused(s.configWith(noFiles), "not in the bucket or the files directory")
 	} else {
@@ -199,7 +199,7 @@ func checkWrongFilesRefused(s storeScene) {
 	s.noError(s.read(s.holder()))
 	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
 
-	// Storage that the holder has emptied is still the right one.
+	// The gate must not mistake file storage that the holder has emptied for the wrong storage.
 	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 	s.noError(s.vault.Gate.NoteFolder(ctx, s.path))
 	s.start(right)
@@ -207,7 +207,7 @@ func checkWrongFilesRefused(s storeScene) {
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
 }
 
-// checkUpstreamDataLoss expects a gate whose upstream has lost its disk: all file requests fail, and revocations still work.
+// checkUpstreamDataLoss checks a gate whose upstream has lost its data: all file requests must fail, and revocation must work.
 func checkUpstreamDataLoss(s *scene) {
 	ctx := s.Context()
 	g := s.giveGrant(nil)
@@ -251,14 +251,15 @@ func checkAcceptLoss(s storeScene) {
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
-	s.Pass(time.Second) // that store has used the consent of this second
+	s.Pass(time.Second) // this store has already consumed an AcceptLoss with the current time
 	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
 	s.equal("lost spans", len(s.lostSpans()), 1)
 }
 
-// checkConsentCoversOnlyItsLosses accepts the loss of a journal, while and before the files are missing too.
+// checkAcceptLossIsScoped checks that accepting the loss of the revocation journal does not also accept a loss of the files,
+// whether at the same time or later.
 func checkConsentCoversOnlyItsLosses(s storeScene) {
 	withFiles := s.vault.Config
 	withFiles.SoleJournal = true
@@ -280,7 +281,7 @@ func checkConsentCoversOnlyItsLosses(s storeScene) {
 	s.start(withFiles)
 	s.noError(s.read(s.holder()))
 
-	// The consent stays in the settings, and covers no later loss.
+	// AcceptLoss is still set, but must not cover a later loss.
 	withoutFiles.LostParts = nil
 	s.wantStartRefused(withoutFiles, "Z/files")
 	withFiles.Revocations += "-again"
@@ -297,7 +298,7 @@ func checkStaleMigrationRefused(s storeScene) {
 	writable, readOnly := s.vault.Config, s.vault.Config
 	readOnly.ReadOnly = true
 	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
-	if writable.Blobs != nil { // a file at an upstream survives
+	if writable.Blobs != nil { // a migration does not lose files that are at an upstream
 		writes = append(writes, func() { s.noError(s.put("b", "b")) })
 	}
 
@@ -305,7 +306,7 @@ func checkStaleMigrationRefused(s storeScene) {
 		s.start(readOnly)
 		backup := s.backup(false)
 		s.start(writable)
-		s.noError(s.read(s.holder())) // that is no write
+		s.noError(s.read(s.holder())) // a read does not invalidate the backup
 		// Before the write, a migration from the backup succeeds.
 		early := s.configWith(noRows)
 		s.noError(migrate(backup, early))
@@ -318,7 +319,7 @@ func checkStaleMigrationRefused(s storeScene) {
 	}
 }
 
-// checkEmptiedStoreRefused deletes all rows under a running gate.
+// checkEmptiedStoreRefused checks that a running gate refuses requests and backups after all its rows are deleted.
 func checkEmptiedStoreRefused(s storeScene) {
 	g := s.giveGrant(nil)
 	ctx := s.Context()
@@ -353,7 +354,8 @@ func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 	})
 }
 
-// With a files directory each, two gates would take each other's uploads for damaged. The store has no file yet.
+// Two gates that share a database but not their file storage would report each other's uploads as damaged. The second gate must
+// refuse to start, even before any file is stored.
 func TestSecondGateNeedsTheSameFiles(t *testing.T) {
 	newJournal := func(w *gatetest.World, c *gate.Config) { c.Revocations = filepath.Join(w.T.TempDir(), "journal") }
 	newFiles := func(w *gatetest.World, c *gate.Config) {

@@ -34,14 +34,14 @@ func (z *suspendable) Registry(ctx context.Context, c registry.Country) (resolve
 	return z.Trust.Registry(ctx, c)
 }
 
-// outcomes has the reason that each action gets. An empty one is a success.
+// outcomes holds the rejection reason for each action. An empty reason means success.
 type outcomes struct {
 	token, read, add  grant.Reason // the company gets a token, reads and appends
-	deposit, place    grant.Reason // the holder deposits a grant, and creates a place
+	deposit, place    grant.Reason // the holder deposits a grant, and creates a folder
 	own, list, revoke grant.Reason // the holder reads a file, lists the grants, and revokes one
 }
 
-// grantRefused has one reason for all that needs a grant.
+// grantRefused returns the outcomes in which every action that needs a grant fails with r.
 func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
 // and returns o, overridden by the refusals in more.
@@ -50,10 +50,10 @@ func (o outcomes) and(more outcomes) outcomes {
 		cmp.Or(more.place, o.place), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
 }
 
-// allButRevoking has one reason for all that needs the passport's proof.
+// allButRevoking returns the outcomes in which every action fails with r, except listing and revoking grants.
 func allButRevoking(r grant.Reason) outcomes { return grantRefused(r).and(outcomes{place: r, own: r}) }
 
-// lockedOut has one reason for all that the holder does.
+// lockedOut returns the outcomes in which all the holder's actions fail with r.
 func lockedOut(r grant.Reason) outcomes {
 	return outcomes{deposit: r, place: r, own: r, list: r, revoke: r}
 }
@@ -68,13 +68,13 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
-// retire retires the key with this index as of some time ago. Alice's key 0 signs grants, and key 1 authenticates.
+// retire marks r.Keys[key] as retired since the duration ago. Alice's key 0 signs grants, and her key 1 authenticates.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.Update()
 }
 
-// down returns a step after which a record's registry has been unreachable for some time.
+// down returns a step that takes the registry of the given ID offline, and advances the clock by lasting.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
 		s.World.Fail(id(s), gatetest.Down)
@@ -91,8 +91,8 @@ const (
 	unauthorised = vault.Unauthorised
 )
 
-// states are all states of passport, key, strand, provider, grantee and country. A passport between two
-// countries is in the tests of package grant.
+// states lists the states of the passport, keys, strand, provider, company and country, each with the expected outcomes. A
+// passport that is moving between countries is tested in package grant.
 var states = []struct {
 	name  string
 	enter func(*scene)
@@ -119,7 +119,7 @@ var states = []struct {
 	{"grantee's key retired", func(s *scene) { s.retire(s.shop.Record, 0, 0) },
 		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
 
-	// Swap replaces one strand of the passport by another, or by none if the second digest is empty.
+	// SwapStrand replaces one strand of the passport by another, or by none if the second digest is empty.
 	{"strand removed", func(s *scene) { s.alice.Swap(s.strand.Digest, "") },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
 	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
@@ -157,8 +157,8 @@ var states = []struct {
 		s.shop.Update()
 	}, outcomes{}},
 
-	// Anything new needs a proof from the last 5 minutes, reading under a grant one from the last hour, and revoking one
-	// from the last day.
+	// The maximum age of a registry proof is 5 minutes for writes and for the holder's own reads, an hour for reads under a
+	// grant, and a day for revocations.
 	{"holder's country away for 2 minutes", down(alice, time.Minute), outcomes{}},
 	{"holder's country away for 10 minutes", down(alice, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, place: unreachable, own: unreachable}},
@@ -196,7 +196,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 				// Enter the state, and try each action.
 				state.enter(s)
 				s.Refresh()
-				if s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
+				if s.Now().Sub(began) > gate.TokenLife { // otherwise keep the token that was issued before the state changed
 					shop = s.shopSession(g)
 				}
 
@@ -254,7 +254,7 @@ func TestTheftAndRecovery(t *testing.T) {
 		must(thief.Holder(ctx))
 		go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
 		must(sender.Write(make([]byte, 1000)))
-		synctest.Wait() // the gate is reading
+		synctest.Wait() // wait until the gate is reading the upload
 
 		// The holder recovers the passport, and undeletes everything.
 		s.alice.Keys = ownKeys
@@ -263,7 +263,7 @@ func TestTheftAndRecovery(t *testing.T) {
 		for _, d := range must(holder.Deleted(ctx)) {
 			s.noError(holder.Undelete(ctx, d.ID))
 		}
-		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // at once: the holder's sign-in has refreshed the cached record
+		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // immediate: the holder's sign-in refreshed the cached record
 
 		sender.Close()
 		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
@@ -275,7 +275,7 @@ func TestTheftAndRecovery(t *testing.T) {
 	})
 }
 
-// A signed assertion gets one token. It is refused afterwards, even by a second gate on the same store.
+// A client assertion can be exchanged for a token only once. Even a second gate on the same store rejects a replay.
 func TestClientAssertionCannotBeReplayed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -334,7 +334,7 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 		ctx := t.Context()
 		g := s.giveGrant(nil)
 
-		// The address has a budget of one registry lookup.
+		// Limit the client's address to a single registry lookup.
 		s.vault.Config.LimitLoopback = true
 		s.vault.Config.Limits.LookupsPerSecond = 1e-6
 		s.vault.Serve(s.vault.Sibling())
@@ -344,11 +344,11 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
 
 		holder := s.holder()
-		s.noError(s.read(holder)) // a customer gets the cached record
+		s.noError(s.read(holder)) // an existing customer's record is cached, so it needs no lookup
 		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
-		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // hides who is a customer
+		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // does not reveal who is a customer
 
-		// Now it has a budget of one request. A revocation is exempt.
+		// Limit the client's address to a single request. Revocations are exempt from the limit.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
 		s.vault.Serve(s.vault.Sibling())
 		s.noError(s.read(holder))

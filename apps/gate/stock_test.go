@@ -31,18 +31,19 @@ func TestGrantWithHighSIsStoredLow(t *testing.T) {
 	})
 }
 
-// A generated client encodes each slash of a path. That must open the same files as plain slashes, and no others.
+// Generated API clients percent-encode each slash in a path. Such a path must reach the same file as the plain path, and no
+// other.
 func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		shop := s.shopSession(s.giveGrant(nil))
-		place := url.PathEscape(s.path)
+		folder := url.PathEscape(s.path)
 
-		answer, _ := s.send(s.holder(), "PUT", place+"%2Fx%2Fb.txt", "hers")
+		answer, _ := s.send(s.holder(), "PUT", folder+"%2Fx%2Fb.txt", "hers")
 		s.equal("status of the write", answer.StatusCode, http.StatusCreated)
 		s.equal("content by the plain name", must(s.get(shop, "x/b.txt")), "hers")
-		_, content := s.send(shop, "GET", place+"%2fx%2fb.txt", "")
+		_, content := s.send(shop, "GET", folder+"%2fx%2fb.txt", "")
 		s.equal("content by the encoded name", content, "hers")
-		_, listing := s.send(shop, "GET", place+"%2Fx/", "")
+		_, listing := s.send(shop, "GET", folder+"%2Fx/", "")
 		s.equal("the listing has the file", strings.Contains(listing, "b.txt"), true)
 
 		bob := s.Passport()
@@ -51,11 +52,11 @@ func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
 		s.equal("status of Bob's write", answer.StatusCode, http.StatusCreated)
 
 		for _, path := range []string{
-			place + "%2F..%2F..%2F" + bobs + "%2Fb.txt",
-			place + "%2Fx%2F%2Fb.txt",
-			place + "%2Fx%252Fb.txt",
-			place + "%2Fx%5Cb.txt",
-			place + "%2Fx%2F.acl",
+			folder + "%2F..%2F..%2F" + bobs + "%2Fb.txt",
+			folder + "%2Fx%2F%2Fb.txt",
+			folder + "%2Fx%252Fb.txt",
+			folder + "%2Fx%5Cb.txt",
+			folder + "%2Fx%2F.acl",
 			bobs + "%2Fb.txt",
 		} {
 			for _, as := range []*vault.Session{shop, s.holder()} {
@@ -63,7 +64,8 @@ func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
 				s.equal("status class of GET "+path, answer.StatusCode/100, 4)
 			}
 
-			// The gate's own store takes some names that an upstream reserves, such as .acl.
+			// Compare with the plain path's status, because the gate's own storage accepts some names that an upstream reserves
+			// (.acl).
 			plain, _ := s.send(s.holder(), "PUT", strings.ReplaceAll(path, "%2F", "/"), "changed")
 			encoded, _ := s.send(s.holder(), "PUT", path, "changed")
 			s.equal("status class of PUT "+path, encoded.StatusCode/100, plain.StatusCode/100)

@@ -26,8 +26,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestTwoGatesOnPostgresAndABucket runs two gates that share nothing but the servers. They take turns at the
-// provider's address, as behind a load balancer.
+// Two gates share only a PostgreSQL server and an S3 bucket. Requests alternate between them, as behind a load balancer.
 func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	endpoint := storagetest.S3(t)
 	database := storagetest.Postgres(t)
@@ -56,7 +55,8 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		})
 	}
 
-	// A restore watches the bucket for half a minute, so the rules run at once, with few connections each.
+	// A restore waits half a minute to watch the bucket for writes, so the rules run in parallel, each with a small connection
+	// pool.
 	var running sync.WaitGroup
 	defer running.Wait()
 	rules := maps.Clone(storeRules)
@@ -85,10 +85,10 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			url := database(t)
 			s := storeSceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
 			checkDumpLosesNoFile(s, func() gate.Config {
-				drill := database(t)
-				storagetest.CopyDatabase(t, url, drill)
+				copyURL := database(t)
+				storagetest.CopyDatabase(t, url, copyURL)
 				c := s.withNewJournal(s.vault.Config)
-				connect(t, &c, drill)
+				connect(t, &c, copyURL)
 				return c
 			})
 		})
@@ -127,7 +127,8 @@ func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
 	}
 }
 
-// checkRevocationAtSibling lets clients read in a loop at both gates. A read that begins after Revoke has returned must fail.
+// checkRevocationAtSibling revokes a grant while clients read in a loop from both gates. Any read that starts after Revoke has
+// returned must fail.
 func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
 	g := s.giveGrant(nil)
 	token := must(s.shopSession(g).Token(s.Context())).AccessToken
@@ -162,7 +163,7 @@ func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
 	s.equal("receipts", s.events(s.holder()), "granted read revoked")
 }
 
-// serveOrAbort lets a handler abort its answer, as a server does. A revocation aborts a slow read.
+// serveOrAbort calls h and, like http.Server, recovers from http.ErrAbortHandler. A revocation aborts slow reads that way.
 func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		if cause := recover(); cause != nil && cause != http.ErrAbortHandler {
@@ -172,7 +173,7 @@ func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
 	h.ServeHTTP(w, r)
 }
 
-// checkRestoreToLocalStores moves the provider from the servers to a file and a directory.
+// checkRestoreToLocalStores restores a backup of PostgreSQL and the bucket into a local database file and directory.
 func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	var backup bytes.Buffer
 	s.noError(gates[1].Backup(s.Context(), &backup, true))
@@ -198,7 +199,7 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	shop := s.signedIn(s.shopSession(g))
 	s.noError(s.read(shop))
 
-	// The standby takes over without the revocation. Only the gate's journal has it.
+	// Fail over to a standby that lacks the revocation, so that only the gate's revocation journal has it.
 	pair.Lag(t)
 	must(s.holder().Revoke(t.Context(), g.Name))
 	pair.Failover(t)
@@ -211,11 +212,11 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	s.wantReason(grant.Revoked, err)
 	s.Pass(3 * time.Second)
 
-	// The holder is told of one period in which writes may have been lost.
+	// The gate reports to the holder one period in which writes may have been lost.
 	s.equal("lost spans", len(s.lostSpans()), 1)
 }
 
-// Unlike the embedded store, PostgreSQL runs transactions at the same time.
+// Unlike the embedded store, PostgreSQL runs transactions concurrently, so two redemptions of one code can race.
 func TestCodeWorksOnceOnPostgres(t *testing.T) {
 	folders := []string{"a/1", "a/2", "a/3"}
 	storage := httptest.NewServer(webDAV(foldersWithFile(t, folders...)))

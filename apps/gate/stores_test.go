@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A gate can keep the files at an upstream server, here WebDAV. Files there that it cannot serve are counted as omitted.
+// A gate can store its files on an upstream WebDAV server. Listings report the files that the gate cannot serve as omitted.
 func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
@@ -24,7 +24,7 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 		habitsOf(t, behind)
 		s := checkUpstream(gatetest.InBubble(t), behind)
 
-		// Files that were put on the server directly, under names that the gate cannot serve.
+		// Create files directly on the server, under names that the gate cannot serve.
 		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
 			s.noError(os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
 		}
@@ -34,15 +34,16 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	})
 }
 
-// habitsOf returns the quirks that "dcann gate check" reports of a server. All of its checks must pass.
-func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
+// quirksOf runs the checks of "dcann gate check" on an upstream, and returns the quirks they report. It fails the test if a check
+// fails.
+func habitsOf(t *testing.T, v *upstream.Vault) (quirks string) {
 	for _, f := range v.Check(t.Context()) {
-		habits += f.Test + ": " + f.Habit + "\n"
+		quirks += f.Test + ": " + f.Habit + "\n"
 		if f.Err != nil {
 			t.Fatalf("%s: %v", f.Test, f.Err)
 		}
 	}
-	return habits
+	return quirks
 }
 
 // checkUpstream puts a gate in front of a file server, and runs the checks that every such server must pass.
@@ -55,15 +56,15 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	s.wantReason(vault.Invalid, s.put(".acl", "anybody may read"))
 	s.wantReason(vault.Invalid, errOf(s.get(s.holder(), "a.txt.meta")))
 
-	// Deleting a place removes its files from the server.
+	// Deleting a folder removes its files from the server.
 	other := must(s.holder().Place(t.Context(), "other", ""))
 	s.noError(s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
 	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
-	deletePlace := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
-	err := deletePlace()
-	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // each attempt waits
+	deleteFolder := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
+	err := deleteFolder()
+	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // no sleep: each attempt blocks
 		s.Refresh()
-		err = deletePlace()
+		err = deleteFolder()
 	}
 	s.noError(err)
 	s.equal("upstream items after the deletion", len(must(behind.List(t.Context(), other.Path))), 0)
@@ -72,7 +73,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
 		checkMoveAndErasure,
 	} {
-		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
+		s.Refresh() // on a busy machine, a step against Solid outlasts the registry proofs
 		step(s)
 	}
 
@@ -80,7 +81,8 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	return s
 }
 
-// checkMoveAndErasure ends another customer's move, which must delete only the named files, and then erases that customer.
+// checkMoveAndErasure completes a second customer's move to another vault, which must delete only the files that the wallet
+// names. It then erases that customer.
 func checkMoveAndErasure(s *scene) {
 	ctx := s.Context()
 	bob := s.Passport()
@@ -100,7 +102,7 @@ func checkMoveAndErasure(s *scene) {
 	s.equal("the erased folder exists", must(s.vault.Config.Upstream.HasFolder(ctx, path)), false)
 }
 
-// checkGrantLifecycle takes a grant through its life, with each kind of request that reaches the contents.
+// checkGrantLifecycle gives, uses and revokes a grant, and makes each kind of request that reads or writes file contents.
 func checkGrantLifecycle(s *scene) {
 	const name = "2026/märz; 5%.txt"
 	ctx := s.Context()

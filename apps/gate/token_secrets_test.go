@@ -19,9 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// storedSecrets is what a copy of the database gives away.
+// storedSecrets holds the secrets that an attacker would learn from a copy of the database.
 type storedSecrets struct {
-	Secret []byte // the permanent key of tokens below format 3
+	Secret []byte // the permanent token secret of store formats below 3
 	Tokens []struct{ Key []byte }
 }
 
@@ -29,7 +29,7 @@ func (s *scene) storedSecrets() storedSecrets {
 	return decodeAsLegacy[storedSecrets](s, s.vault.Config.Rows, "!gate")
 }
 
-// currentSecret signs Alice in, and returns the secret of her token.
+// currentSecret signs Alice in, and returns the secret that the gate signed her token with.
 func (s *scene) currentSecret() []byte {
 	s.Helper()
 	s.noError(s.read(s.holder()))
@@ -38,7 +38,7 @@ func (s *scene) currentSecret() []byte {
 	return secret
 }
 
-// wantSecret asks for Alice's file with a token that is made from a secret, and expects a status.
+// wantSecret forges a token with the secret, requests Alice's file with it, and checks the response's status.
 func (s *scene) wantSecret(secret []byte, status int) {
 	s.Helper()
 	text := fmt.Appendf(nil, "holder %s %s %d", s.alice.ID, s.alice.Auth.Key.Public().Multikey(), s.Now().Unix()+60)
@@ -104,7 +104,7 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 				s.vault.Keys = s.vault.Keys[:1] // a key that is removed while in use counts as stolen
 				s.vault.Update()
 				s.Refresh()
-				time.Sleep(11 * time.Second) // a gate looks at its provider's record every 5 seconds
+				time.Sleep(11 * time.Second) // a gate polls its provider's record every 5 seconds
 			}
 		},
 		"a rollback to before the command": func(s *journalScene) func() {
@@ -132,7 +132,7 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 					s.wantSecret(leaked, http.StatusUnauthorized)
 				}
 
-				// One new secret serves both gates.
+				// Both gates switch to the same new secret.
 				renewed := s.currentSecret()
 				s.routeTo(a)
 				s.equal("the gates share the secret", bytes.Equal(s.currentSecret(), renewed), true)
@@ -142,7 +142,8 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 	}
 }
 
-// lowerFormat stops the gate, and leaves its store as a gate with a permanent secret does. It returns that secret.
+// lowerFormat stops the gate, and downgrades its store to format 1, which signs tokens with a permanent secret. It returns that
+// secret.
 func (s *journalScene) lowerFormat() []byte {
 	s.noError(s.vault.Gate.Close())
 	s.noError(rows.NewStore(s.rows).Update(s.Context(), rows.KeyGate, func(t *rows.Txn) error {

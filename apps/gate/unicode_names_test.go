@@ -38,7 +38,7 @@ func checkSpellings(s *scene) {
 	s.equal("file with a mixed name", must(s.get(shop, mac+typed)), "mixed")
 	s.noError(s.holder().Delete(ctx, s.path, mac+mac))
 
-	// Raw requests, as from an earlier wallet or a move, store both spellings. Each name then finds its own file.
+	// Raw PUT requests, such as those of an older wallet or of a move, can store both spellings. Each then names a separate file.
 	s.send(s.holder(), "PUT", s.path+"/"+mac+".txt", "mac")
 	s.send(s.holder(), "PUT", s.path+"/"+typed+".txt", "typed")
 	s.noError(s.put(typed+".txt", "typed again"))
@@ -64,8 +64,8 @@ func checkPercent(s *scene) {
 	_, got := s.send(s.holder(), "GET", s.path+"/Annual%2520Report.pdf", "")
 	s.equal("content", got, "encoded")
 
-	// Earlier clients refuse a listing with %20 in a name. So the raw listing has the look-alike U+2052 in place of the
-	// percent sign, and the file can be read under that name too.
+	// Older clients reject a listing that has %20 in a name. The raw listing therefore replaces the percent sign with the
+	// look-alike U+2052, and the file can be read under that name too.
 	_, listing := s.send(s.holder(), "GET", s.path+"/", "")
 	s.contains(listing, `"Annual⁒20Report.pdf"`)
 	s.notContains(listing, "%")

@@ -25,16 +25,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// contractServer is an upstream in memory. It follows docs/apps/upstream.md, apart from one mistake.
+// contractServer is an in-memory upstream. It follows the contract in docs/apps/upstream.md, except for the configured mistake.
 type contractServer struct {
-	recursive bool // DELETE removes a folder with its contents, in place of a 409
+	recursive bool // DELETE of a non-empty folder removes its contents instead of returning 409
 
 	mu      sync.Mutex
 	mistake string
-	delay   time.Duration                          // of each request
-	refuses func(method, path string) (status int) // may be nil, and returns 0 to serve the request
-	files   map[string]string                      // by path
-	log     []string                               // the requests
+	delay   time.Duration                          // added to each request
+	refuses func(method, path string) (status int) // optional; returns an error status, or 0 to serve the request
+	files   map[string]string                      // contents by path
+	log     []string                               // method and path of each request received
 }
 
 const (
@@ -52,7 +52,7 @@ const (
 	wrongSizes      = "wrong sizes"
 	forbidsPropfind = "403 for PROPFIND"
 
-	// These are quirks of a server that keeps the contract.
+	// These are quirks, which the upstream contract allows.
 	refusesPercent = "refuses % in a name"
 	storesNFD      = "stores names in NFD"
 	lowersCase     = "stores names in lower case"
@@ -61,7 +61,7 @@ const (
 	hidesDotFiles  = "hides dot files"
 )
 
-// mistakes has the parts of the failure that "dcann gate check" reports for each mistake.
+// mistakes maps each mistake to substrings of the failure that "dcann gate check" must report for it.
 var mistakes = map[string][]string{
 	omitsSubfolders: {"GET /dcann-scratch-", `expected a listing with the subfolder "sub/"`},
 	stopsAt100:      {"GET /dcann-scratch-", "/many/: expected one listing with all 1001 files, but it has 100"},
@@ -186,7 +186,7 @@ func (c *contractServer) list(w http.ResponseWriter, children map[string]int) {
 	_ = json.MarshalWrite(w, map[string]any{"contains": append([]map[string]any{}, contains...)})
 }
 
-// with runs fn while the server answers no request.
+// with runs fn under the server's lock, so that no request is served meanwhile.
 func (c *contractServer) with(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -242,7 +242,7 @@ func TestCheckNamesEachMistake(t *testing.T) {
 	}
 }
 
-// aliceFiles returns the number of files that newContractScene gives Alice: more than a page.
+// aliceFiles returns how many files newContractScene puts in Alice's folder. It is more than a truncated listing returns.
 func aliceFiles(mistake string) int {
 	if mistake == stopsAt1000 {
 		return 1003
@@ -250,8 +250,8 @@ func aliceFiles(mistake string) int {
 	return 123
 }
 
-// newContractScene returns a scene whose upstream makes a mistake from now on. Alice's folder has a subfolder, and a name that
-// needs encoding.
+// newContractScene returns a scene whose upstream starts to make the given mistake after setup. Alice's folder contains a
+// subfolder, and a file whose name needs percent-encoding.
 func newContractScene(t *testing.T, mistake string, recursive bool) (*scene, *contractServer) {
 	server := &contractServer{recursive: recursive, files: map[string]string{}}
 	s := newUpstreamScene(t, server)
@@ -266,7 +266,7 @@ func newContractScene(t *testing.T, mistake string, recursive bool) (*scene, *co
 	return s, server
 }
 
-// moveAway does a wallet's steps at the old vault, and returns how many files it has found to copy.
+// moveAway performs the requests that a wallet sends to the old vault during a move. It returns the number of files it listed.
 func (s *scene) moveAway() (copied int, _ error) {
 	holder := s.holder()
 	to := vault.End{Provider: s.shop.ID, Path: "s/new"}
@@ -287,18 +287,19 @@ func (s *scene) moveAway() (copied int, _ error) {
 	return len(files), holder.DeleteMoved(s.Context(), "purchases", s.path, names, vault.CopiedAll)
 }
 
-// Nobody has run "dcann gate check". The gate's own test must stop the move, and the erase must name what may remain.
+// Even if the operator never ran "dcann gate check", the gate's automatic test of a faulty upstream must stop a move, and an
+// erasure must report the folders in which files may remain.
 func TestWrongUpstreamLosesNothing(t *testing.T) {
 	t.Parallel()
 	for mistake := range mistakes {
-		if mistake == unencodedIDs { // the gate's own test uses plain names
+		if mistake == unencodedIDs { // the gate's automatic test uses no names that need encoding
 			continue
 		}
 		for _, recursive := range []bool{true, false} {
 			t.Run(fmt.Sprint(mistake, ", recursive ", recursive), func(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
 					s, server := newContractScene(t, mistake, recursive)
-					if mistake == noFolders || mistake == onlyRoot { // the gate never sees a folder of such a server
+					if mistake == noFolders || mistake == onlyRoot { // such a server would never have reported the folder
 						s.noError(s.vault.Config.Rows.Update(t.Context(), forgetFolder(s.path)))
 					}
 					checkMoveIsRefused(s, mistake)
@@ -334,7 +335,7 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	customers := s.vault.Gate.Customers()
 	for run := range 2 {
 		_, err := customers.BeginErase(ctx, s.alice.ID)
-		if run > 0 && err == nil { // the quick test passes, and is enough to see that the folder is empty
+		if run > 0 && err == nil { // the quick upstream test passes, and suffices to confirm that the folder is empty
 			s.equal("mistake of a server that completes an erase", server.mistake, stopsAt1000)
 			s.equal("files after the erase", server.count("/s/"), 0)
 			return
@@ -366,7 +367,8 @@ func TestCorrectUpstreamIsTestedOnceAndGetsOneDeleteForEachFile(t *testing.T) {
 	})
 }
 
-// A small folder moves at once. A large one needs the full test, which outlasts the request that has started it.
+// A small folder can move immediately. A large one must wait for the full upstream test, which outlasts the request that starts
+// it.
 func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
@@ -378,7 +380,7 @@ func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 	})
 }
 
-// The quick test of an earlier, small move does not vouch for a large folder.
+// An upstream that passed the quick test, when a small folder was deleted, still needs the full test before a large folder moves.
 func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
@@ -390,7 +392,7 @@ func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
 	})
 }
 
-// fillUp makes the server refuse uploads while it has this many files.
+// fillUp makes the server reject uploads with 507 while it stores at least the given number of files.
 func (c *contractServer) fillUp(files int) {
 	c.with(func() {
 		c.refuses = func(method, _ string) int {
@@ -402,7 +404,8 @@ func (c *contractServer) fillUp(files int) {
 	})
 }
 
-// A holder can copy the files to another vault, but the old folder stays until the test has shown that the copy is whole.
+// A full upstream has no room for the gate's test files. The holder can still copy the files to another vault, but the old folder
+// is kept until the upstream test shows that listings are complete.
 func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 	t.Parallel()
 	for _, room := range []int{0, 50} {
@@ -423,7 +426,7 @@ func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 	}
 }
 
-// The deletion frees enough space for the test, so the gate can confirm it.
+// Deleting the folder frees enough space for the upstream test, which the gate needs to confirm the deletion.
 func TestHolderCanMakeRoomAtFullUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
@@ -452,7 +455,7 @@ func TestMoveAtUpstreamThatAllowsOnlyCustomersFolders(t *testing.T) {
 	})
 }
 
-// The test's own burst of requests must not stop a move that stays within the server's limit.
+// The server allows 50 requests a second. The upstream test sends more than that in a burst, which must not fail the move.
 func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
@@ -507,7 +510,7 @@ func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
 		s.errorIs(err, gate.ErrFilesMayRemain)
 		s.contains(err.Error(), s.path+"/, because the upstream lists no folders")
 
-		// The folder gets no new owner until the provider has deleted its files.
+		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
 		bob := s.Passport().ID
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddPlace(t.Context(), bob, "purchases", s.path)))
 		must(customers.ConfirmDeleted(t.Context(), s.alice.ID))

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A quirk must stop neither the check, nor a move, nor an erasure. The check's note must describe it.
+// An upstream with a harmless quirk must still pass "dcann gate check", a move and an erasure. The check must report the quirk.
 func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 	t.Parallel()
 	for quirk, note := range map[string]string{
@@ -48,7 +48,7 @@ func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 	}
 }
 
-// A wallet returns the ETag as it has received it.
+// A wallet sends If-Match with the ETag exactly as it received it, even with a proxy's "-gzip" suffix or without quotes.
 func TestWriteAcceptsETagAsUpstreamOrProxyHasSpelledIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		gzipped := func(etag string) string { return strings.TrimSuffix(etag, `"`) + `-gzip"` }
@@ -86,13 +86,14 @@ func TestMoveEndsOnlyIfNoListedFileIsLeft(t *testing.T) {
 
 		s.noError(end(s.holder(), vault.CopiedSome, "a#b"))
 		s.noError(end(s.holder(), vault.CopiedAll))                 // a retry
-		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path)) // the retry of a wallet of 0.21.0
+		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path)) // how a 0.21.0 wallet retries
 		s.equal("places", len(must(s.holder().Places(ctx))), 0)
 		s.equal("files", server.count("/"), aliceFiles("")-2)
 	})
 }
 
-// The journal must bring back the reservation too.
+// A folder that may still hold files after a move stays reserved for its former customer, even if the operator tries to unassign
+// it.
 func TestUnassigningDoesNotReleaseLeftovers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
@@ -124,7 +125,7 @@ func TestLeftoversStayReservedAfterRollback(t *testing.T) {
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 		s.equal("files", server.count("/"), 1)
 
-		// Its customer can have it again.
+		// The folder can still be assigned to its former customer.
 		must(s.vault.Gate.AddPlace(ctx, s.alice.ID, "purchases", s.path))
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		s.equal("files after the deletion", server.count("/"), 0)

@@ -37,12 +37,12 @@ func TestUpstreamContract(t *testing.T) {
 				t.Errorf("got the habits %q, want among them %q", habits, server.habits)
 			}
 
-			// The gate gets the folder vault/, so that the test can remove it later.
+			// Put the gate's files under vault/, so that the test can later delete them all.
 			_, _, err := whole.Put(t.Context(), "vault/", "made", upstream.Upload{Body: strings.NewReader("x"), Size: 1})
 			storagetest.Must(t, err)
 			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
 
-			// A Solid server gets a check of its Turtle listing instead of the checks of shapes (types of records).
+			// For Solid, check the Turtle listing instead of shapes (record schemas).
 			if server.name != "Solid" { // shapes do not depend on the server, and Solid is too slow for so many requests
 				checkShapes(s)
 				s.Refresh()
@@ -59,7 +59,7 @@ func TestUpstreamContract(t *testing.T) {
 			s.Refresh()
 			checkUpstreamDataLoss(s)
 
-			// Then it loses the gate's whole folder, which the gate must not create again.
+			// Next, the server loses the gate's root folder, which the gate must not recreate.
 			s.Refresh()
 			s.noError(whole.RemoveAll(t.Context(), "vault/"))
 			checkUpstreamOutage(s)

@@ -64,7 +64,7 @@ func checkFileNames(s *scene) {
 		}
 	}
 
-	// A server that ignores case has refused notes.txt. Deleting that name must not remove Notes.txt.
+	// If the server is case-insensitive, it refused notes.txt above. Deleting that name must then not remove Notes.txt.
 	if _, both := stored["notes.txt"]; !both {
 		if err := s.holder().Delete(s.Context(), s.path, "names/notes.txt"); err == nil {
 			s.Error("Delete of notes.txt succeeded, want an error: only Notes.txt exists")
@@ -108,7 +108,8 @@ func checkBytesUnchanged(s *scene) {
 	s.equal("content is intact", must(s.get(holder, added.File)) == large, true)
 }
 
-// checkFailedUploadKeepsFile checks that an upload which breaks off, or has a wrong digest, changes and creates nothing.
+// checkFailedUploadKeepsFile checks that an upload that is interrupted, or has a wrong digest, neither changes nor creates a
+// file.
 func checkFailedUploadKeepsFile(s *scene) {
 	holder := s.holder()
 	before := len(must(holder.List(s.Context(), s.path, "")))
@@ -190,7 +191,7 @@ func checkFileFolderConflicts(s *scene) {
 	s.equal("content of folder/file", must(s.get(s.holder(), "folder/file")), "kept")
 }
 
-// revision returns a file's revision: its number in a series of writes that all went through the gate.
+// revision returns a file's revision, which numbers it within an unbroken series of writes through the gate.
 func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	answer := must(as.Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
@@ -240,12 +241,12 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 			return s.revision(s.holder(), "a.txt").Number
 		}
 
-		// The file is edited on the server during the first upload, so the numbers start over.
+		// The file is edited directly on the server during the first upload, so revision numbers restart at 1.
 		edits <- filepath.Join(root, s.path, "a.txt")
 		s.equal("first revision after the edit", overwrite(), int64(1))
 		s.equal("second revision after the edit", overwrite(), int64(2))
 
-		// They also start over after a restore.
+		// Revision numbers also restart after a restore.
 		var backup bytes.Buffer
 		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
@@ -277,7 +278,7 @@ func checkUpstreamOutage(s *scene) {
 	}
 }
 
-// newInterceptedScene returns a scene with a WebDAV server, whose requests go through a function.
+// newInterceptedScene returns a scene with a WebDAV upstream. Every upstream request is passed to the function through.
 func newInterceptedScene(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
 	dav := webDAV(t.TempDir())
 	return newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
@@ -341,7 +342,7 @@ func TestUndeleteIsAdvertisedOnlyWithOwnStore(t *testing.T) {
 			t.Errorf("the gate with an upstream has the feature %q, but no trash", vault.FeatureDeleted)
 		}
 
-		// Clients mistake a gate without any feature for an earlier release.
+		// A gate must advertise at least one feature, or clients mistake it for an earlier release.
 		if !proxy.Has(vault.FeatureMoves) {
 			t.Errorf("the gate with an upstream lacks the feature %q", vault.FeatureMoves)
 		}

@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// originFile is the path at which a gate records its timeline, for backups of its journal while it is stopped. The journal's ID
-// does not show the timeline, because a drill may run on a copy of the journal.
+// originFile is the path of a file in which a gate records its timeline, so that its revocation journal can be backed up while
+// the gate is stopped. The journal's ID does not identify the timeline, because a test restore may run on a copy of the journal.
 type originFile string
 
 func originBeside(journal string) originFile { return originFile(journal + ".origin") }
 
-// ReadOrigin returns what the gate has last recorded of the journal at this path, or the zero origin.
+// ReadJournalOrigin returns the ID, owner and timeline that the gate last recorded for the revocation journal at the given path.
+// It returns the zero value if there is no valid record.
 func ReadOrigin(journal string) backups.JournalOrigin { return originBeside(journal).read() }
 
 // read returns the zero origin if the file is missing or damaged.
@@ -43,5 +44,6 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	return nil
 }
 
-// remove is for a gate that cannot update the file, which may have come with a copied journal.
+// remove deletes the file. A gate that cannot update the file must remove it, because it may have been copied from another gate
+// along with the journal.
 func (f originFile) remove() { _ = os.Remove(string(f)) }

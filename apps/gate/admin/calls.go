@@ -1,7 +1,7 @@
-// Package admin is the provider's view of a running gate: the calls at its operator's socket, the gate's side of a backup, and
-// its readiness and metrics. It also serves the OpenAPI file of the public address.
+// Package admin is the provider's interface to a running gate: the calls on its admin socket, the gate's side of a backup, and
+// its readiness and metrics. It also serves the OpenAPI file on the public address.
 //
-// calls.go has the paths and bodies, which the commands of dcann gate share, and [Handler] answers them.
+// calls.go defines the paths and bodies, which the dcann gate commands share, and [Handler] serves them.
 package admin
 
 import (
@@ -13,52 +13,52 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The calls at the operator's socket. Each is a POST of a Call as JSON. PathInvite, PathCustomer, PathSetCustomer, PathBlock and
+// Paths on the admin socket. Each accepts a POST with a Call as JSON. PathInvite, PathCustomer, PathSetCustomer, PathBlock and
 // PathErase are supported for providers' own programs (docs/apps/gate-admin.md), so they must stay compatible.
 const (
 	PathInvite      = "/v1/invite"
-	PathInviteList  = "/v1/invitations/add" // answers with an array of Invitation, one for each of Call.Invitations
-	PathInvitations = "/v1/invitations"     // answers with an array of gate.Invitation, in any order
+	PathInviteList  = "/v1/invitations/add" // returns an array with one Invitation for each of Call.Invitations
+	PathInvitations = "/v1/invitations"     // returns an array of gate.Invitation, in any order
 	PathCancel      = "/v1/invitations/cancel"
-	PathCustomers   = "/v1/customers" // answers with an array of gate.Customer
+	PathCustomers   = "/v1/customers" // returns an array of gate.Customer
 	PathCustomer    = "/v1/customers/show"
 	PathSetCustomer = "/v1/customers/set"
 	PathPurge       = "/v1/customers/purge"
 	PathErase       = "/v1/customers/erase"
-	PathPlaces      = "/v1/places" // answers with one gate.PlaceInfo on each line
+	PathPlaces      = "/v1/places" // returns one gate.PlaceInfo per line
 	PathAddPlace    = "/v1/places/add"
 	PathRemovePlace = "/v1/places/remove"
 	PathBlock       = "/v1/block"
 	PathRemoveFile  = "/v1/files/remove"
-	PathDamaged     = "/v1/files/damaged" // answers with an array of gate.DamagedFile
+	PathDamaged     = "/v1/files/damaged" // returns an array of gate.DamagedFile
 	PathOrphans     = "/v1/files/orphans"
 	PathPromote     = "/v1/promote"
 	PathRotate      = "/v1/rotate-secret"
 	PathBackup      = "/v1/backup"
 	PathBackupDone  = PathBackup + lastbackup.ReportPath
-	PathJournal     = PathBackup + "/journal" // answers with a JournalStatus
+	PathJournal     = PathBackup + "/journal" // returns a JournalStatus
 	PathJournalDone = PathJournal + lastbackup.ReportPath
 )
 
-// Call has the arguments of all calls. Each call reads those that it needs.
+// Call is the request body of every admin call. Each path reads only the fields that it needs.
 type Call struct {
 	Passport     registry.ID    `json:"passport,omitzero"`
-	After        registry.ID    `json:"after,omitzero"` // where a list of customers goes on
+	After        registry.ID    `json:"after,omitzero"` // pagination cursor: list the customers after this passport
 	ID           string         `json:"id,omitzero"`
 	Path         string         `json:"path,omitzero"`
 	ValidSeconds int64          `json:"validSeconds,omitzero"`
 	Gone         bool           `json:"gone,omitzero"`
 	Blocked      bool           `json:"blocked,omitzero"`
 	WithoutFiles bool           `json:"withoutFiles,omitzero"`
-	Stale        bool           `json:"stale,omitzero"` // back up even a gate that is behind its backups
+	Stale        bool           `json:"stale,omitzero"` // back up even if the gate seems to have been rolled back
 	Scrub        bool           `json:"scrub,omitzero"`
-	Quick        bool           `json:"quick,omitzero"` // do not wait for the search of a large vault
+	Quick        bool           `json:"quick,omitzero"` // do not wait for a scan of a large vault's storage
 	FilesDeleted bool           `json:"filesDeleted,omitzero"`
 	KeepFiles    bool           `json:"keepFiles,omitzero"`
 	Month        string         `json:"month,omitzero"`
 	Profile      ProfileChanges `json:"profile,omitzero"`
 
-	// As in gate.InvitationRequest, and for PathInviteList as in gate.InvitationBatch.
+	// These fields mirror gate.InvitationRequest and, for PathInviteList, gate.InvitationBatch.
 	Secret      string                   `json:"secret,omitzero"`
 	Folders     []gate.InvitedFolder     `json:"folders,omitempty"`
 	Invitations []gate.InvitationRequest `json:"invitations,omitempty"`
@@ -66,46 +66,46 @@ type Call struct {
 	Recover     bool                     `json:"recover,omitzero"`
 }
 
-// Invitation is the answer to PathInvite.
+// Invitation is the response to PathInvite.
 type Invitation struct {
 	Code  string    `json:"code"`
 	Until time.Time `json:"until"`
 	ID    string    `json:"id"`
 
-	Refusal string `json:"refusal,omitzero"` // only at PathInviteList, where Code is also empty for an earlier invitation
+	Refusal string `json:"refusal,omitzero"` // set only by PathInviteList, which also omits Code for an existing invitation
 }
 
-// AddedPlace is the answer to PathAddPlace.
+// AddFolderResponse is the response to PathAddFolder.
 type AddedPlace struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
-	Folder   string      `json:"folder,omitzero"` // if that is not Path
+	Folder   string      `json:"folder,omitzero"` // the storage location, if it differs from Path
 	Warning  string      `json:"warning,omitzero"`
 }
 
-// Erased is the answer to PathErase.
+// EraseResponse is the response to PathErase.
 type Erased struct {
 	Passport registry.ID `json:"passport"`
 	Known    bool        `json:"known"` // the store had this customer
 
-	// As in gate.Erased.
+	// These fields mirror those of the result of gate.Customers.BeginErase.
 	Searching bool   `json:"searching,omitzero"`
 	Held      string `json:"held,omitzero"`
 	Undecided string `json:"undecided,omitzero"`
 
 	Remains   string   `json:"remains,omitzero"`   // the text of gate.ErrFilesMayRemain
-	Confirmed []string `json:"confirmed,omitzero"` // the folders that the operator has deleted at the upstream
+	Confirmed []string `json:"confirmed,omitzero"` // the upstream folders whose deletion the operator confirmed
 }
 
-// JournalStatus is the answer at PathJournal.
+// JournalStatus is the response to PathJournal.
 type JournalStatus struct {
 	backups.JournalOrigin
 	Provider registry.ID `json:"provider,omitzero"`
 	Failure  string      `json:"failure,omitzero"` // why the journal may lack acknowledged entries
 }
 
-// ProfileChanges has the members of gate.Profile that a call sets.
+// ProfileChanges is a partial update of a gate.Profile. Nil fields are left unchanged.
 type ProfileChanges struct {
 	Label      *string `json:"label,omitzero"`
 	Plan       *string `json:"plan,omitzero"`
@@ -113,7 +113,7 @@ type ProfileChanges struct {
 	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
 }
 
-// Apply sets these members in t.
+// Apply copies the non-nil fields of c into t.
 func (c ProfileChanges) Apply(t *gate.Profile) {
 	setIf(&t.Label, c.Label)
 	setIf(&t.Plan, c.Plan)

@@ -70,8 +70,8 @@ func invitationOf(result gate.Invited) Invitation {
 	return Invitation{Code: result.Code, Until: result.Until, ID: result.ID}
 }
 
-// listCustomers writes the customer with the call's passport if there is one, or else those of the call's month. It keeps no
-// list in memory.
+// listCustomers writes a JSON array with the customer c.Passport or, if that is empty, with all customers as of c.Month. It
+// streams the array without holding it in memory.
 func listCustomers(ctx context.Context, cs *gate.Customers, c Call, w io.Writer) error {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)
@@ -85,7 +85,7 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Call, w io.Writer)
 
 	return writeArray(w, func(write func(gate.Customer) error) error {
 		return cs.Each(ctx, c.After, func(one gate.Customer) error {
-			if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
+			if one.Since.Format("2006-01") > c.Month { // joined later, so must not be billed for this month
 				return nil
 			}
 			one.Months = []gate.Usage{UsageIn(one, c.Month)}
@@ -95,7 +95,7 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Call, w io.Writer)
 	})
 }
 
-// UsageIn returns a customer's usage in a month, which may be none.
+// UsageIn returns a customer's usage in a month, which is zero if none was recorded.
 func UsageIn(c gate.Customer, month string) gate.Usage {
 	if i := slices.IndexFunc(c.Months, func(u gate.Usage) bool { return u.Month == month }); i >= 0 {
 		return c.Months[i]
@@ -103,7 +103,7 @@ func UsageIn(c gate.Customer, month string) gate.Usage {
 	return gate.Usage{Month: month}
 }
 
-// erase answers PathErase.
+// erase handles PathErase.
 func erase(ctx context.Context, cs *gate.Customers, c Call) (_ Erased, err error) {
 	var confirmed []string
 	if c.FilesDeleted {

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// listDamaged answers PathDamaged.
-func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) error {
-	if scrub {
+// listDamaged handles PathDamaged.
+func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer) error {
+	if checkFirst {
 		if err := g.Scrub(ctx); err != nil {
 			return err
 		}
@@ -25,7 +25,7 @@ func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) err
 	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
 }
 
-// findOrphans answers PathOrphans.
+// findOrphans handles PathOrphans.
 func findOrphans(ctx context.Context, g *gate.Gate, c Call) ([]gate.Orphan, error) {
 	if c.Quick {
 		small, err := g.Customers().SearchesAtOnce(ctx)

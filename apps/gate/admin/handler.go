@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Handler answers the provider's calls. Whoever can open the socket may make all of them.
+// Handler serves the admin calls. It does no authentication: any process that can open the admin socket may make every call.
 func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, Call, http.ResponseWriter) error) {
@@ -85,7 +85,7 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	return mux
 }
 
-// writeArray streams a JSON array of the values that each writes.
+// writeArray streams a JSON array to w. It calls the function each, which passes every element to write.
 func writeArray[V any](w io.Writer, each func(write func(V) error) error) error {
 	out := jsontext.NewEncoder(w)
 	if err := out.WriteToken(jsontext.BeginArray); err != nil {
@@ -97,7 +97,7 @@ func writeArray[V any](w io.Writer, each func(write func(V) error) error) error 
 	return out.WriteToken(jsontext.EndArray)
 }
 
-// logged returns a call without what names a customer or a file, since the log outlives an erase.
+// logged returns c without anything that identifies a customer or a file, because the server log outlives an erasure.
 func (c Call) logged(route string) Call {
 	if c.Passport != "" {
 		c.Passport = registry.ID(gate.Alias(c.Passport))
@@ -105,7 +105,7 @@ func (c Call) logged(route string) Call {
 	if c.After != "" {
 		c.After = registry.ID(gate.Alias(c.After))
 	}
-	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // the gate's own paths are random
+	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // generated paths are random
 		c.Path = ""
 	}
 	c.Profile.Label = nil
@@ -115,22 +115,22 @@ func (c Call) logged(route string) Call {
 	return c
 }
 
-// answer returns a handler that reads a call, and passes it to do, which writes the response.
+// handleCall returns a handler that decodes and logs a Call, and passes it to do, which writes the response.
 func answer(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
 	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
 		var c Call
-		const maxBody = 8 << 20 // a batch of invitations
+		const maxBody = 8 << 20 // room for a batch of invitations
 		if err := json.UnmarshalRead(io.LimitReader(r.Body, maxBody), &c, json.RejectUnknownMembers(true)); err != nil {
 			return grant.Errorf(vault.Invalid,
 				"the gate does not understand this call: use the same version of dcann as the gate: %v", err)
 		}
-		arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON
+		arguments, _ := json.Marshal(c.logged(r.URL.Path)) // cannot fail: c was just decoded from JSON
 		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 
 		w.Header().Set("Trailer", adminrpc.TrailerError)
 		err := do(r, c, w)
 		if reason := grant.ReasonOf(err); reason != "" {
-			httpservice.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
+			httpservice.NoteFailure(r, errors.New(string(reason))) // log only the reason: the message can contain a file name
 		} else if err != nil && c.Passport != "" {
 			httpservice.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.Alias(c.Passport))))
 		}

@@ -2,22 +2,23 @@ package admin
 
 import "syscall"
 
-// inodeWarning has no count, because the gate logs a warning whenever its text changes.
+// inodeWarning omits the number of free inodes, because the gate logs a warning again whenever its text changes.
 const inodeWarning = "less than 10% of the inodes under --data are free, and each customer needs at least four: " +
 	"grow the file system, or move the data to one with more inodes"
 
 // inodes counts the inodes of one file system.
 type inodes struct{ free, total uint64 }
 
-// known reports whether the file system has a limit. Btrfs reports zeros, and CephFS the largest number as free.
+// known reports whether the file system has an inode limit. Btrfs reports zero counts, and CephFS reports the maximum integer as
+// the free count.
 func (n inodes) known() bool { return n.total > 0 && n.free <= n.total }
 
 func (n inodes) freeShare() float64 { return float64(n.free) / float64(n.total) }
 
 func (n inodes) low() bool { return n.known() && n.freeShare() < 0.1 }
 
-// scarcestInodes returns the counts of the file system that has the smallest share of its inodes left. Each directory can be a
-// mount point. The result is not known if no file system reports a count.
+// scarcestInodes returns the inode counts of the file system, among those of dirs, with the smallest share of free inodes. It
+// returns the zero value if no file system reports an inode limit.
 func scarcestInodes(dirs []string) (scarcest inodes) {
 	for _, dir := range dirs {
 		var stat syscall.Statfs_t

@@ -37,10 +37,10 @@ func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.Func {
 	}
 }
 
-// backlogTimeout is how long a scrape waits for the store. It then goes without the backlog's metrics.
+// backlogTimeout is how long a scrape waits for the store before it omits the backlog metrics.
 const backlogTimeout = 2 * time.Second
 
-// backlogMetrics shows gate.Backlog.
+// backlogMetrics exports gate.Backlog as gauges.
 func backlogMetrics(g *gate.Gate) metric.Func {
 	var reads singleflight.Group // a hung disk blocks only one goroutine
 	return func(s metric.Scrape) {

@@ -25,30 +25,30 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
-// The gate is asked every readyEvery whether it is ready, and may take readyTimeout to answer. Requests for
-// readyz get the last answer, so strangers cannot make work for the store with them.
+// The monitor checks the gate's readiness every readyEvery, and each check may take readyTimeout. /readyz serves the cached
+// result, so that unauthenticated requests cannot put load on the store.
 const (
 	readyEvery   = time.Second
 	readyTimeout = 10 * time.Second
 )
 
-// Monitor counts the requests to a gate, and knows whether the gate is ready.
+// Monitor records a gate's request metrics, and polls its readiness.
 type Monitor struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
-	dirs     []string // in which the gate creates files
+	dirs     []string // the directories in which the gate creates files
 	health   atomic.Pointer[health]
 }
 
-// health is the result of one look at a gate.
+// health is the result of one readiness poll.
 type health struct {
 	checks   readiness.List
 	inodes   inodes
-	reserved string // the path of the issuer, or "/" until that is known, and dcann/
+	reserved string // the URL path of the gate's own routes: the issuer's path ("/" until known) + "dcann/"
 	at       time.Time
 }
 
-// NewMonitor registers the metrics of requests. dirs are the directories in which the gate creates files.
+// NewMonitor returns a Monitor and registers its request metrics. dirs are the directories in which the gate creates files.
 func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
 	m := &Monitor{
 		dirs: dirs,
@@ -63,18 +63,18 @@ func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
 	return m
 }
 
-// Count implements gate.Config.OnAnswer.
+// ObserveRequest records a finished request in the metrics. It is the callback for gate.Config.OnAnswer.
 func (m *Monitor) Count(route string, status int, reason grant.Reason, took time.Duration) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()
 	m.seconds.WithLabelValues(route).Observe(took.Seconds())
 }
 
-// Run looks at the gate regularly, until ctx ends.
+// Run polls the gate's readiness until ctx ends.
 func (m *Monitor) Run(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	timeutil.Every(ctx, readyEvery, func() { m.look(ctx, g, log) })
 }
 
-// look asks the gate whether it is ready, and logs new warnings.
+// poll runs the gate's readiness checks once, stores the result, and logs new warnings.
 func (m *Monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
@@ -98,7 +98,7 @@ func (m *Monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	}
 }
 
-// Checks returns the result of the last look.
+// Checks returns the readiness checks from the last poll, plus a check that polling itself is not stuck.
 func (m *Monitor) Checks() readiness.List {
 	last := m.health.Load().checks
 	err := m.Stuck()
@@ -108,7 +108,7 @@ func (m *Monitor) Checks() readiness.List {
 	return append(readiness.List{readiness.Fail.Check("responsive", err)}, last...)
 }
 
-// Stuck returns an error if the last look at the gate has not ended in time, as when its disk hangs.
+// CheckResponsive returns an error if no readiness poll has finished recently, as when the gate's disk hangs.
 func (m *Monitor) Stuck() error {
 	if since := time.Since(m.health.Load().at); since > 2*readyTimeout {
 		return fmt.Errorf("the store has not answered for %s", since.Round(time.Second))
@@ -116,10 +116,10 @@ func (m *Monitor) Stuck() error {
 	return nil
 }
 
-// Reserved returns the path of the gate's own routes, where no place can be.
+// ReservedPath returns the URL path prefix of the gate's own routes, which no customer's folder may use.
 func (m *Monitor) Reserved() string { return m.health.Load().reserved }
 
-// WithOpenAPI adds the route of the OpenAPI file.
+// WithOpenAPI returns a handler that serves the gate's OpenAPI file, and passes all other requests to next.
 func (m *Monitor) WithOpenAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != m.Reserved()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {

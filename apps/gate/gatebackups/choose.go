@@ -15,16 +15,16 @@ import (
 
 // This file chooses the stored revocation journals that a gate's restore replays.
 
-// journals holds the journal files and pieces that a restore may use. The zero value is empty.
+// journals holds the revocation journals that a restore may replay, as local files and as change files. The zero value is empty.
 type journals struct {
-	Live []*os.File // the gates' own files, and the plain copies that the operator has named
+	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
 	pieces     []piece
-	skipped    []string  // the paths of the pieces that end an old branch for which the restore has no key
-	backupTime time.Time // zero if the name of the backup has no date
+	skipped    []string  // paths of the last change files of old branches that the restore cannot decrypt
+	backupTime time.Time // zero if the backup's name has no date
 }
 
-// isLive reports whether a live journal has all bytes up to the end of a piece.
+// isLive reports whether one of js.Live already contains the journal up to the end of the change file p.
 func (js *journals) isLive(p piece) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
 		id, err := JournalID(f)
@@ -32,10 +32,10 @@ func (js *journals) isLive(p piece) bool {
 	})
 }
 
-// lacking takes the pieces of one timeline. It returns one piece for each journal that was not
-// added to js and has entries that the live files lack.
-func (js *journals) lacking(pieces []piece) (lacked []piece) {
-	for _, ofJournal := range byJournal(pieces) {
+// lacking is given the change files of one timeline. It returns one change file for each journal that is not yet in js and has
+// entries that js.Live lacks.
+func (js *journals) lacking(changeFiles []piece) (lacked []piece) {
+	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.pieces, func(p piece) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
 		if !added {
 			lacked = append(lacked, slices.DeleteFunc(backups.TipsOf(ofJournal), js.isLive)...)
@@ -44,12 +44,13 @@ func (js *journals) lacking(pieces []piece) (lacked []piece) {
 	return backups.LastPieces(lacked)
 }
 
-func (js *journals) add(pieces []piece) {
-	js.pieces = append(js.pieces, pieces...)
+func (js *journals) add(changeFiles []piece) {
+	js.pieces = append(js.pieces, changeFiles...)
 	slices.SortStableFunc(js.pieces, backups.ComparePieces)
 }
 
-// addNamed adds the piece at a location in c, and the earlier ones of its journal and timeline. withLater adds the rest too.
+// addNamed adds the change file at location, which must be in c, and all earlier change files of the same journal and timeline.
+// If withLater is set, it adds the later ones too.
 func (js *journals) addNamed(c backups.Catalog, location string, withLater bool) error {
 	i := slices.IndexFunc(c.Pieces, func(p piece) bool { return p.Name == path.Base(location) })
 	if i < 0 {
@@ -63,14 +64,15 @@ func (js *journals) addNamed(c backups.Catalog, location string, withLater bool)
 	return nil
 }
 
-// datedCopyName matches the plain copies that releases up to 0.19.0 wrote, and the dated ones that operators made with rsync.
+// datedCopyName matches the file names of plain journal copies: those that releases up to 0.19.0 wrote, and dated copies that
+// operators made with rsync.
 var datedCopyName = regexp.MustCompile(`^journal-\d{4}-?\d\d-?\d\d`)
 
 func piecesOf(c backups.Catalog, timeline string) []piece {
 	return backups.FilterPieces(c.Pieces, func(p piece) bool { return p.Timeline == timeline })
 }
 
-// replayFlags returns the flags that add the entries of a timeline which js lacks, or "" if it lacks none.
+// replayFlags returns the --replay flags that would add the journal entries of timeline t that js lacks, or "" if it lacks none.
 func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 	var flags []string
 	for _, p := range js.lacking(piecesOf(c, t.ID)) {
@@ -81,9 +83,9 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
-// addOwnJournals is addJournals for a backup whose name has no timeline. It adds the journals of the timeline in --timeline.
-// Without that flag, it adds the timelines that the gates have served, and fails if another timeline has entries that js lacks.
-// Only the operator knows whether those entries are from a drill, or from a gate whose machine is lost.
+// addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
+// --timeline. Without that flag, it adds the journals of the timelines in served, and fails if another timeline has entries that
+// js lacks: only the operator knows whether those come from a test restore or from a gate whose machine is lost.
 func addOwnJournals(ch *backups.Choice, c backups.Catalog, served []string, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -120,8 +122,9 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 		"from your gate or from a test restore: %s. %s. To leave out all stored journals, add --no-changes", backups.JoinTimelines(others), choose)
 }
 
-// addJournals adds the journals of a backup's timeline to js. If another timeline has entries after the backup, the operator
-// must choose. File names cannot distinguish a drill from a restored gate, whose revocations must be kept.
+// addJournals adds the journals of the backup's timeline to js. If another timeline has entries from after the backup, the
+// operator must choose whether to replay them: file names cannot distinguish a test restore from a real one, whose revocations
+// must be kept.
 func addJournals(ch *backups.Choice, plan backups.Plan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.Of(plan.Timeline.Owner)
@@ -155,7 +158,7 @@ func addJournals(ch *backups.Choice, plan backups.Plan, b backups.Backup, js *jo
 func undecidedError(b backups.Backup, others []backups.Timeline, replay string) error {
 	without := "--timeline " + b.Timeline
 	with := without + " " + replay
-	if b.Timeline == "" { // an earlier release has made the backup
+	if b.Timeline == "" { // the backup is from an earlier release
 		without = "--no-changes, and " + text.ShellWord(b.Path()) + " as SOURCE,"
 		with = replay
 	}
@@ -165,8 +168,8 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 		"If that gate served your customers, repeat the command with %s", backups.JoinTimelines(others), without, with)
 }
 
-// warnOfPlainCopies warns about plain journal copies that have no pieces, such as those written by 0.14.0. A restore does
-// not select them, because they do not identify their owner.
+// warnOfPlainCopies warns about plain copies of journals that have no change files, such as those written by 0.14.0. A restore
+// does not select such copies, because they do not identify their owner.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.Pieces)
 	for _, f := range c.PlainJournals() {
@@ -177,7 +180,7 @@ func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	}
 }
 
-// ReadJournalID is JournalID for the file at a path.
+// ReadJournalID returns the ID of the revocation journal at path.
 func ReadJournalID(path string) (string, error) {
 	journal, err := os.Open(path)
 	if err != nil {

@@ -1,5 +1,6 @@
-// Package gatebackups is the gate's part of its backups. It stores the revocation journal in pieces beside them, expires them,
-// and chooses the backup and the journals of a restore. Package backups does what all servers share.
+// Package gatebackups holds the backup logic that is specific to gates. It stores the revocation journal as change files beside
+// the backups, expires those files, and chooses the backup and the journals for a restore. Package backups has the logic that all
+// servers share.
 //
 // Start with SaveJournal in save.go, and NewPlan in plan.go. The format is in apps/gate/DESIGN.md, "Copies of the journal".
 package gatebackups

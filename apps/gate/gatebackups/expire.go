@@ -7,9 +7,10 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// ExpiredPieces returns the pieces that predate the oldest backup in newest's series, and that no restore needs. Pieces of
-// another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest backup.
-func ExpiredPieces(pieces []piece, remaining []backups.Backup, newest backups.Backup) []piece {
+// ExpiredChangeFiles returns the change files that predate the oldest backup in newest's series, and that no restore needs.
+// Change files of another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest
+// backup.
+func ExpiredPieces(changeFiles []piece, remaining []backups.Backup, newest backups.Backup) []piece {
 	owner := backups.OwnerOf(newest.Series)
 	oldestOfSeries := newest.Time
 	oldestOfOwner := newest.Time
@@ -29,26 +30,26 @@ func ExpiredPieces(pieces []piece, remaining []backups.Backup, newest backups.Ba
 		}
 	}
 
-	pieces = backups.FilterPieces(pieces, func(p piece) bool { return p.Owner == owner })
-	for _, p := range pieces {
+	changeFiles = backups.FilterPieces(changeFiles, func(p piece) bool { return p.Owner == owner })
+	for _, p := range changeFiles {
 		if !p.Time.Before(oldestOfOwner) {
 			inUse[p.Timeline] = true
 		}
 	}
 
-	old := backups.FilterPieces(pieces, func(p piece) bool { return !inUse[p.Timeline] })
-	own := backups.FilterPieces(pieces, func(p piece) bool { return p.Timeline == newest.Timeline })
+	old := backups.FilterPieces(changeFiles, func(p piece) bool { return !inUse[p.Timeline] })
+	own := backups.FilterPieces(changeFiles, func(p piece) bool { return p.Timeline == newest.Timeline })
 	for _, ofJournal := range byJournal(own) {
 		old = append(old, unneededPieces(ofJournal, oldestOfSeries)...)
 	}
 	return old
 }
 
-// unneededPieces returns one journal's pieces from before cutoff. It keeps the pieces that later ones build on, and the
-// pieces that a restore reads. The last copy of a journal therefore never expires, because names do not show whether its
-// gate is retired.
-func unneededPieces(pieces []piece, cutoff time.Time) []piece {
-	tree := linkPieces(pieces)
+// unneededChangeFiles returns the change files of one journal that are older than cutoff, except those that later files build on
+// or that a restore would read. A journal's last copy therefore never expires, because file names do not show whether its gate is
+// retired.
+func unneededPieces(changeFiles []piece, cutoff time.Time) []piece {
+	tree := linkPieces(changeFiles)
 	kept := backups.FilterPieces(tree.pieces, func(p piece) bool { return !p.Time.Before(cutoff) })
 	kept = append(kept, backups.TipsOf(tree.pieces)...)
 
@@ -65,5 +66,5 @@ func unneededPieces(pieces []piece, cutoff time.Time) []piece {
 		needed[p.Name] = true
 	}
 
-	return backups.FilterPieces(pieces, func(p piece) bool { return p.Time.Before(cutoff) && !needed[p.Name] })
+	return backups.FilterPieces(changeFiles, func(p piece) bool { return p.Time.Before(cutoff) && !needed[p.Name] })
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file compares the stored pieces with a journal, and links them into its versions.
+// This file compares stored change files with a live revocation journal, and links them into the journal's versions.
 
 type (
 	piece    = backups.Piece
 	position = backups.Position
 )
 
-// comparedBytes is how much of a journal's end is compared to notice that it was rewritten.
+// comparedBytes is how many bytes before an offset are hashed to detect that a journal was rewritten.
 const comparedBytes = 4096
 
 func positionAt(journal io.ReaderAt, offset int64) (position, error) {
@@ -35,7 +35,7 @@ func positionAt(journal io.ReaderAt, offset int64) (position, error) {
 	return position{Offset: offset, Digest: binary.BigEndian.Uint64(sum[:])}, nil
 }
 
-// isIn reports whether the journal has the same digest at p's offset.
+// isIn reports whether the journal contains the position p, that is, has p's digest at p's offset.
 func isIn(p position, journal io.ReaderAt) bool {
 	found, err := positionAt(journal, p.Offset)
 	return err == nil && found == p
@@ -57,23 +57,24 @@ func JournalID(journal io.ReaderAt) (string, error) {
 	return string(parts[1]), nil
 }
 
-// hasEntries reports whether the journal had more than its first line at the end of the piece.
+// hasEntries reports whether the journal contained more than its header line when the change file p was written.
 func hasEntries(p piece) bool { return p.End.Offset > int64(len(emptyJournal(p.Journal))) }
 
 func emptyJournal(id string) string { return "dcann-revocations 1 " + id + "\n" }
 
-func byJournal(pieces []piece) map[string][]piece {
+func byJournal(changeFiles []piece) map[string][]piece {
 	groups := map[string][]piece{}
-	for _, p := range pieces {
+	for _, p := range changeFiles {
 		groups[p.Journal] = append(groups[p.Journal], p)
 	}
 	return groups
 }
 
-// pieceTree has the pieces of one journal that connect to its first byte. It branches where the journal was rolled back.
+// changeFileTree holds the change files of one journal that are linked without a gap to its first byte. It branches where the
+// journal was rolled back.
 type pieceTree struct {
-	pieces []piece            // the oldest first
-	ending map[position]piece // the best piece that ends at each position
+	pieces []piece            // oldest first
+	ending map[position]piece // the preferred change file that ends at each position
 }
 
 func linkPieces(all []piece) pieceTree {
@@ -96,8 +97,8 @@ func linkPieces(all []piece) pieceTree {
 	return t
 }
 
-// displaces reports whether p is preferred to an older piece that ends at the same position. In a bucket, an encrypted
-// piece wins, because no backup job writes an unencrypted one there.
+// displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an encrypted file
+// wins, because no backup job writes an unencrypted one there.
 func displaces(p, older piece) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()
@@ -105,7 +106,7 @@ func displaces(p, older piece) bool {
 	return p.Whole || !older.Whole
 }
 
-// before yields the pieces that make up the journal up to end, last piece first.
+// before yields the change files that make up the journal up to end, in reverse order.
 func (t pieceTree) before(end position) iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		p, found := t.ending[end]
@@ -115,16 +116,17 @@ func (t pieceTree) before(end position) iter.Seq[piece] {
 	}
 }
 
-// LaterPiece returns the name of a piece with entries that a gate's journal lacks, or "". It also considers runs.Lacked.
-// It ignores other timelines, and the pieces that runs excuses or that are dated in the future.
+// ChangeFileAheadOf returns the name of a change file that has entries which the live journal lacks, or "". The candidates are
+// names and runs.Lacked. It ignores files of other timelines, files dated in the future, and files for which runs.Excuses is
+// true.
 func LaterPiece(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.Runs) string {
 	files := append(backups.FilesNamed(names...), backups.File{Name: runs.Lacked()})
-	pieces := backups.FilterPieces(backups.ParsePieces(files), func(p piece) bool {
+	changeFiles := backups.FilterPieces(backups.ParsePieces(files), func(p piece) bool {
 		return p.JournalOrigin == origin && !runs.Excuses(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
 	})
 
-	slices.Reverse(pieces)
-	for _, p := range slices.CompactFunc(pieces, func(a, b piece) bool { return a.End == b.End }) {
+	slices.Reverse(changeFiles)
+	for _, p := range slices.CompactFunc(changeFiles, func(a, b piece) bool { return a.End == b.End }) {
 		if !isIn(p.End, journal) {
 			return p.Name
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// The whole copy needs a multipart upload.
+// The journal is so large that its complete copy needs a multipart upload.
 func TestLargeJournalInBucket(t *testing.T) {
 	target, err := url.Parse(storagetest.MinIO(t))
 	check(t, err)
@@ -33,12 +33,12 @@ func TestLargeJournalInBucket(t *testing.T) {
 	f.output.Dir = "s3://vault/some/prefix"
 	f.output.Bucket = s3.Options{Endpoint: server.URL, SingleTry: true}
 	f.choice.Bucket = f.output.Bucket
-	entries := strings.Repeat("1", 8<<20) // the size of a part
+	entries := strings.Repeat("1", 8<<20) // the size of one upload part
 	f.backUp(firstGate, entries)
 
 	requests.Store(0)
 	f.copy(firstGate, entries+"2")
-	if got := requests.Load(); got > 4 { // a day's pieces add one page to the listing
+	if got := requests.Load(); got > 4 { // allows for the extra listing page that a day's change files would need
 		t.Errorf("a piece took %d requests: expected at most 4", got)
 	}
 

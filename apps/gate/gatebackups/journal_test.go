@@ -45,7 +45,7 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 	return func() ([]age.Recipient, error) { return []age.Recipient{identity.Recipient()}, nil }
 }
 
-// sourceOf returns a fake gate that sends a backup.
+// sourceOf returns a backup source that imitates the given gate.
 func sourceOf(gate backups.JournalOrigin) backups.Source {
 	result := backups.Result{Series: gate.Owner, Timeline: lastbackup.Timeline{ID: gate.Timeline}}
 	stream := backups.Stream{Closer: io.NopCloser(nil), Expected: result}
@@ -61,7 +61,8 @@ func sourceOf(gate backups.JournalOrigin) backups.Source {
 	}
 }
 
-// journalFixture backs up journals whose entries are single digits. Each step takes a minute.
+// journalFixture backs up and restores fake revocation journals, in which each entry is a single digit. Each backup or copy
+// advances the clock by a minute.
 type journalFixture struct {
 	t      *testing.T
 	now    time.Time
@@ -92,7 +93,7 @@ func (f *journalFixture) journal(of backups.JournalOrigin, entries string) *os.F
 	return file
 }
 
-// copy returns the path of the new piece.
+// copy backs up a journal with the given entries incrementally, and returns the path of the new change file.
 func (f *journalFixture) copy(of backups.JournalOrigin, entries string) string {
 	return f.save(JournalSource{Origin: of}, entries)
 }
@@ -105,7 +106,7 @@ func (f *journalFixture) save(from JournalSource, entries string) string {
 	return path
 }
 
-// backUp returns the path of the whole journal beside the backup.
+// backUp makes a full backup, and returns the path of the complete journal copy that is stored beside it.
 func (f *journalFixture) backUp(of backups.JournalOrigin, entries string) (path string) {
 	f.now = f.now.Add(time.Minute)
 	whole := JournalSource{File: f.journal(of, entries), Origin: of, Whole: true}
@@ -127,7 +128,7 @@ func (f *journalFixture) plan(gate Options) (*Plan, error) {
 	return plan, err
 }
 
-// restore returns "ID MINUTE ENTRIES" for each journal that a restore reads from the destination.
+// restore plans a restore, and returns "ID HH:MM ENTRIES" for each journal copy that it would replay.
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
 	gate := Options{Provider: "a", Replay: slices.Clone(f.replay)}
 	for _, journal := range live {
@@ -210,7 +211,7 @@ func TestJournalGapIsReportedAndRefilled(t *testing.T) {
 			f.expect("first 00:04 123")
 
 			check(t, fault(whole))
-			f.expect("first 00:00 ") // the zero time, which nobody can accept
+			f.expect("first 00:00 ") // the zero time, so the operator cannot accept this copy
 			f.copy(firstGate, "123")
 			f.expect("first 00:05 123")
 		})
@@ -236,7 +237,7 @@ func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
 	f.expectRefusal("does not open")
 }
 
-// A whole copy for another key stands for any piece that is unreadable, but may be whole.
+// A copy that is encrypted to another key represents any change file that is unreadable but may be intact.
 func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
@@ -247,7 +248,7 @@ func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
 	f.expect("first 00:03 12")
 	f.expectWarning("trying other change files")
 
-	// If the detour is damaged, the restore must not go on without those entries.
+	// If the substitute file is damaged, the restore must fail rather than drop its entries.
 	content, err := os.ReadFile(middle)
 	check(t, err)
 	content[len(content)-1]++
@@ -275,7 +276,7 @@ func TestJournalOfStoppedGate(t *testing.T) {
 
 	stopped := JournalSource{Origin: firstGate, Stopped: true}
 	f.save(stopped, "12")
-	f.save(stopped, "12") // this must not prolong the timeline
+	f.save(stopped, "12") // no growth, so this must not extend the timeline
 	f.expect("first 00:02 12")
 }
 
@@ -284,7 +285,8 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
 
-	// A timeline without a backup may be a drill's or a restored gate's. Only its live journal spares the choice.
+	// A timeline without a backup may come from a test restore or from a real one. The operator must choose, unless the restore
+	// is given that timeline's live journal.
 	later := f.copy(laterGate, "2")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa to leave out")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + text.ShellWord(later))
@@ -306,7 +308,7 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 	f.choice.Until = f.now.Add(-3 * time.Minute)
 	f.expectRefusal("--replay")
 
-	// A piece shows that the original still runs, so the other gate was a drill.
+	// A new change file shows that the first gate is still running, so the other gate was a test restore.
 	f.copy(firstGate, "14")
 	f.expectRefusal("--replay")
 	f.choice.Until = time.Time{}

@@ -18,49 +18,50 @@ import (
 
 // This file chooses the backup and the revocation journals of a gate's restore.
 
-// AcceptFlag is the flag that sets Options.Accepted.
+// AcceptFlag is the name of the flag that sets Options.AcceptedCopyTime.
 const AcceptFlag = "accept-journal-copy"
 
-// InvitationsEnd is a consequence of a restore without the whole journal, at a gate with an upstream.
+// InvitationsEndWarning tells the operator of a gate with an upstream that restoring without the whole revocation journal cancels
+// open invitations.
 const InvitationsEnd = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
 // SettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
 const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
-// Options describe the gate that is restored.
+// Options describe the gate being restored.
 type Options struct {
 	Provider registry.ID // empty if it is unknown
-	Replay   []string    // the paths of live journals, or the locations of pieces
-	Accepted time.Time   // a journal's copy counts as complete if it reaches this time
+	Replay   []string    // paths of live journals, or locations of change files
+	Accepted time.Time   // a journal copy from this time or later is treated as complete
 
-	// Served has the timelines that the gates of the live journals have recorded as their own.
+	// ServedTimelines lists the timelines that the gates ran on, as recorded beside their live journals.
 	Served []string
 
-	Migrating bool // the backup is complete, and needs no stored journal
+	Migrating bool // this is a migration: the backup is complete, and needs no stored journal
 	NoChanges bool // read only the named backup and Replay
 
 	Rehearsing bool // this is a test restore
 
-	// Where the customers' files are. The default is the gate's own disk.
+	// These say where the customers' files are stored. If none is set, the files are on the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
 }
 
-// Plan is what a gate's restore reads.
+// Plan lists the backup and the revocation journals that a gate's restore will read.
 type Plan struct {
-	backups.Outline               // only Backup is set if the operator named the file
+	backups.Outline               // if the operator named the backup file, only Backup is set
 	Journals        []string      `json:"journals"` // the paths of the live journals
 	Copies          []JournalCopy `json:"journalCopies"`
 	Accept          time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
 
-	// Alternative is a second backup that a test restore reads, because a real restore might choose it.
+	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
 	Alternative string `json:"-"`
 
 	choice  *backups.Choice
 	gate    Options
 	sources journals
-	plain   []JournalCopy // the named plain copies of lost journals, dated by their last change
-	folders []string      // of those copies
+	plain   []JournalCopy // plain copies that the operator named in place of lost journals, dated by mtime
+	folders []string      // the directories of the plain copies
 	opened  []io.Closer
 }
 
@@ -92,18 +93,18 @@ func NewPlan(ctx context.Context, ch *backups.Choice, gate Options) (*Plan, erro
 	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
-	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // pieces that continue it have a later time
+	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // its change files are more recent
 		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
 	})
 	p.Accept = OldestTime(append(needed, p.plain...))
 
-	if ch.File != "" && len(p.AllCopies()) == 0 && !ch.PlanOnly { // the operator has named every file
+	if ch.File != "" && len(p.AllCopies()) == 0 && !ch.PlanOnly { // the operator named every file, so print no plan
 		return p, nil
 	}
 	return p, ch.Print(p)
 }
 
-// AllCopies returns Copies, and the plain copies that stand for a lost journal.
+// AllCopies returns p.Copies, plus the plain copies that replace a lost journal.
 func (p *Plan) AllCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
 // OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
@@ -130,7 +131,6 @@ func (p *Plan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) 
 	return complete, copies
 }
 
-// Close closes the journals.
 func (p *Plan) Close() {
 	for _, journal := range p.opened {
 		_ = journal.Close()
@@ -160,7 +160,8 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 	return addJournals(ch, plan, b, &p.sources)
 }
 
-// checkIsOwn refuses the latest of several timelines if it may be that of a drill, which ran while the gate was down.
+// checkIsOwn returns an error if there are several timelines and the latest may come from a test restore that ran while the gate
+// was down.
 func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
@@ -178,8 +179,8 @@ func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	return nil
 }
 
-// withFurtherPieces adds the journals in the gate's backup-dir and beside each plain copy to c. Without them, a backup
-// that was copied elsewhere would undo later erasures.
+// withFurtherChangeFiles adds to c the change files in the gate's backup-dir and beside each plain journal copy. Without them,
+// restoring a backup that was copied elsewhere would undo later erasures.
 func (p *Plan) withFurtherPieces(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListBackupDir(ctx, c); len(more.Pieces) > 0 {
@@ -195,7 +196,8 @@ func (p *Plan) withFurtherPieces(ctx context.Context, c backups.Catalog) backups
 	return withPieces(c, more)
 }
 
-// withPieces adds the pieces of another catalog that c lacks, and the backups that date their timelines.
+// withChangeFiles returns c plus the change files in more that c lacks. It also adds more's backups, which date those files'
+// timelines.
 func withPieces(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
 	for _, p := range c.Pieces {
@@ -213,7 +215,8 @@ func withPieces(c, more backups.Catalog) backups.Catalog {
 	return c
 }
 
-// listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.
+// listBeside lists the directory or bucket that contains the named backup. A failure is only a warning, because a restore must
+// work without list permission.
 func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 	ch := p.choice
 	if ch.File == "-" {
@@ -231,7 +234,7 @@ func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 func (p *Plan) takeNamedBackup(ctx context.Context) error {
 	ch := p.choice
 	p.Backup = ch.File
-	if ch.PlanOnly && ch.File != "-" && !s3.IsURL(ch.File) { // a plan does not open it
+	if ch.PlanOnly && ch.File != "-" && !s3.IsURL(ch.File) { // PlanOnly never opens the file, so check that it exists
 		if _, err := os.Stat(ch.File); err != nil {
 			return backups.Usagef("%w", err)
 		}
@@ -251,7 +254,7 @@ func (p *Plan) takeNamedBackup(ctx context.Context) error {
 	return addOwnJournals(ch, catalog.Of(backups.SeriesOf("gate", p.gate.Provider)), p.gate.Served, &p.sources)
 }
 
-// addJournalsBeside adds the journals that a restore from the whole catalog would replay after b.
+// addJournalsBeside adds the journals in c that must be replayed after b, just as if b had been chosen automatically from c.
 func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
 	own := backups.Timeline{ID: b.Timeline, Owner: backups.OwnerOf(b.Series), Last: b.Time}
 	for _, t := range c.Of(own.Owner).Timelines() {
@@ -293,7 +296,7 @@ func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	return best
 }
 
-// addJournal adds a journal to the plan. location is either a live journal or one piece of a stored journal.
+// addJournal adds a journal to the plan. location names either a live journal or one change file of a stored journal.
 func (p *Plan) addJournal(ctx context.Context, location string) error {
 	if backups.IsPiece(path.Base(location)) {
 		catalog, err := p.choice.List(ctx, backups.Parent(location))
@@ -313,7 +316,8 @@ func (p *Plan) addJournal(ctx context.Context, location string) error {
 	return nil
 }
 
-// findPlainCopies notes the plain copies that replace a lost journal. The pieces beside such a copy may have later entries.
+// findPlainCopies records which files in p.sources.Live are only plain copies of a lost journal. It also records their
+// directories, where change files may have later entries.
 func (p *Plan) findPlainCopies() {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // the replay reports a file that is not a journal
@@ -339,25 +343,26 @@ func (p *Plan) hasOriginal(id string) bool {
 	})
 }
 
-// seemsRetired reports whether a copy ends long before the backup. This is a guess: only the backup's content shows whether
-// that gate was still running.
+// seemsRetired reports whether a journal copy ends so long before the backup that its gate had probably been retired. Only the
+// backup's content can show for certain whether that gate was still running.
 func (p *Plan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
-// accepts reports whether the operator has accepted a copy of this time.
+// accepts reports whether the operator has agreed, with AcceptFlag, to treat a journal copy from the given time as complete.
 func (p *Plan) accepts(copied time.Time) bool {
 	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
 }
 
-// distrusts reports whether a live journal is a plain copy, or lacks entries from a stored copy, and the operator has not
-// accepted that copy. A journal that was rolled back is incomplete even if it has since grown longer than the stored copy.
+// distrusts reports whether a journal file must be treated as incomplete: it is a plain copy or lacks entries that a stored copy
+// has, and the operator has not accepted that copy. A journal that was rolled back is incomplete even if it has since grown
+// longer than the stored copy.
 func (p *Plan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // the replay reports a file that is not a journal
 	return slices.ContainsFunc(p.AllCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
-// OldestTime returns the earliest time among the copies, or zero if there are none.
+// OldestCopyTime returns the earliest time among the journal copies, or zero if there are none.
 func OldestTime(copies []JournalCopy) time.Time {
 	if len(copies) == 0 {
 		return time.Time{}
@@ -365,7 +370,7 @@ func OldestTime(copies []JournalCopy) time.Time {
 	return slices.MinFunc(copies, func(a, b JournalCopy) int { return a.Time.Compare(b.Time) }).Time
 }
 
-// Lines returns the text of the plan.
+// Lines describes the plan for the operator.
 func (p *Plan) Lines() (lines []string) {
 	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
@@ -411,8 +416,8 @@ func (p *Plan) describeCopy(c JournalCopy) string {
 
 const withoutFilesSuffix = "-without-files"
 
-// Series returns the series of a gate. Backups without files have their own series, so that they
-// never expire a backup with files.
+// Series returns the name of a gate's backup series. Backups without files form a separate series, so that retention never
+// deletes a backup with files in their favour.
 func Series(provider registry.ID, withFiles bool) string {
 	if withFiles {
 		return backups.SeriesOf("gate", provider)

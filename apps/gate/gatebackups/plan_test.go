@@ -47,7 +47,7 @@ func TestGateBackupDependsOnWhereFilesAre(t *testing.T) {
 	}
 }
 
-// entriesOf returns the entries of some journals, with a space between two journals.
+// entriesOf returns the entries of each journal, without its header line, joined by spaces.
 func entriesOf(t *testing.T, journals []io.Reader) string {
 	var all []string
 	for _, journal := range journals {
@@ -59,14 +59,14 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 	return strings.Join(all, " ")
 }
 
-// A plain copy of the journal pauses the grants, like any copy. Under rsync --ignore-existing it freezes, while new
-// pieces arrive beside it. Here the pieces have the entries 1 and 2.
+// Restoring with a plain copy of the journal pauses the grants, as any copy does. A plain copy can also be outdated: rsync
+// --ignore-existing never updates it, while new change files arrive beside it. Here the change files hold the entries 1 and 2.
 func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {
-		plain                                             string // its entries
-		chosen, renamed, elsewhere, live, accepted, drill bool
-		complete, pausing, says                           string
+		plain                                                   string // the plain copy's entries
+		chosen, renamed, elsewhere, live, accepted, testRestore bool
+		complete, pausing, says                                 string
 	}{
 		"up to date":                {plain: "12", pausing: "12"},
 		"up to date, accepted":      {plain: "12", accepted: true, complete: "12"},
@@ -77,17 +77,17 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 		"with the live journal":     {plain: "1", live: true, complete: "1 12"},
 		"in another directory":      {plain: "1", elsewhere: true, pausing: "1", says: "is only a copy of a journal"},
 		"a renamed backup":          {plain: "1", renamed: true, pausing: "1 12"},
-		"a drill has continued it":  {plain: "12", drill: true, pausing: "12", says: leftOut},
+		"a drill has continued it":  {plain: "12", testRestore: true, pausing: "12", says: leftOut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newJournalFixture(t)
 			f.backUp(firstGate, "1")
 			f.copy(firstGate, "12")
-			if test.drill {
+			if test.testRestore {
 				f.copy(backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}, "123")
 			}
 
-			if test.renamed || test.drill {
+			if test.renamed || test.testRestore {
 				f.choice.Timeline = firstGate.Timeline
 			}
 			switch {
@@ -125,7 +125,8 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 	}
 }
 
-// Each backup takes the next free second, and retention frees the earlier ones.
+// Backups made in quick succession are each named after the next unused second, and retention frees earlier seconds again. A
+// restore must still choose the last backup.
 func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
@@ -143,9 +144,10 @@ func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 	})
 }
 
-// The gate has copied the entries 1 and 2. The backup's name does not say which timeline continues it.
+// The gate's change files hold the entries 1 and 2. The backup's name has no timeline, so the restore cannot tell from it which
+// journals to replay.
 func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
-	drill := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
+	testRestore := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
 	own := []string{firstGate.Timeline}
 	type origins = []backups.JournalOrigin
 	const refused = "refused"
@@ -153,15 +155,15 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 	for name, test := range map[string]struct {
 		live, timeline string
 		served         []string
-		others         origins // each has the entries 1, 2 and 9
+		others         origins // other stored journals, each with the entries 1, 2 and 9
 		noChanges      bool
-		want, says     string // the entries that are replayed
+		want, says     string // the replayed entries, and the expected warning
 	}{
 		"own journal":                       {live: "12", served: own, want: "12"},
 		"own journal, drill":                {live: "12", served: own, others: origins{laterGate}, want: refused},
-		"own journal, drill on its copy":    {live: "12", served: own, others: origins{drill}, want: refused},
-		"own journal, drill, chosen":        {live: "12", timeline: own[0], others: origins{drill}, want: "12", says: "left out"},
-		"own journal, drill, no changes":    {live: "12", others: origins{drill}, noChanges: true, want: "12"},
+		"own journal, drill on its copy":    {live: "12", served: own, others: origins{testRestore}, want: refused},
+		"own journal, drill, chosen":        {live: "12", timeline: own[0], others: origins{testRestore}, want: "12", says: "left out"},
+		"own journal, drill, no changes":    {live: "12", others: origins{testRestore}, noChanges: true, want: "12"},
 		"own journal, second gate":          {live: "12", served: own, others: origins{secondGate}, want: "12 129"},
 		"journal without origin, same gate": {live: "12", want: "12"},
 		"journal without origin, any other": {live: "12", others: origins{secondGate}, want: refused},
@@ -231,7 +233,8 @@ func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
 	}
 }
 
-// The gate was down during the drill, so their timelines do not overlap.
+// A test restore ran while the gate was down, so its timeline is the latest and does not overlap with the gate's. A restore must
+// not choose it automatically.
 func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
@@ -243,18 +246,18 @@ func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
 		}
 	}
 
-	// The weekly test restore has no journal, and nobody to ask.
+	// The weekly test restore runs unattended and without a live journal, so it must not require a choice.
 	_, err := f.plan(Options{Rehearsing: true})
 	check(t, err)
 
-	// A restored gate has no backup at first.
+	// No choice is needed if the gate ran on the latest timeline, or on one without a backup yet, as just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
 		_, err := f.plan(Options{Served: []string{served}})
 		check(t, err)
 	}
 }
 
-// Earlier releases put no timeline into the name of a backup.
+// Backups from earlier releases have no timeline in their names.
 func TestOldBackupElsewhereDoesNotDropTheJournal(t *testing.T) {
 	f := newJournalFixture(t)
 	f.copy(firstGate, "1")

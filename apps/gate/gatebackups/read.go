@@ -14,28 +14,28 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file reassembles journals from their pieces.
+// This file reassembles revocation journals from their change files.
 
-// retiredAfter is how long a gate must have been stopped before a backup for the restore not to need its journal.
+// retiredAfter is the margin for treating a gate as retired. If a gate stopped this long before a backup, restoring that backup
+// does not need the gate's journal.
 const retiredAfter = time.Hour
 
 // JournalCopy describes the stored copy of one journal.
 type JournalCopy struct {
 	ID   string    `json:"id"`
-	Time time.Time `json:"time,omitzero"` // it has all entries from before this time; zero if no piece is usable
+	Time time.Time `json:"time,omitzero"` // the copy has all entries before this time; zero if no file is usable
 
 	branches []branch
-	cutOff   []piece // the last pieces of branches that have a gap
+	cutOff   []piece // the last change file of each branch that has a gap
 }
 
-// branch is one version of a journal.
+// branch is one version of a journal. Each rollback of the journal starts another.
 type branch struct {
-	pieces []piece // from the journal's first byte
-	tip    piece   // the newest, which may be empty
+	pieces []piece // in order, starting at the journal's first byte
+	tip    piece   // the newest change file, which may be empty
 }
 
-// Copies returns the stored journals that have entries missing from the live files. It uses only the names of
-// the pieces.
+// Copies returns the stored journals that have entries missing from js.Live. It looks only at the names of the change files.
 func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 	groups := byJournal(js.pieces)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
@@ -50,9 +50,9 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 			if slices.Contains(js.skipped, tip.Path()) || js.isLive(tip) {
 				continue
 			}
-			pieces := slices.Collect(tree.before(tip.End))
-			slices.Reverse(pieces)
-			c.branches = append(c.branches, branch{pieces, tip})
+			changeFiles := slices.Collect(tree.before(tip.End))
+			slices.Reverse(changeFiles)
+			c.branches = append(c.branches, branch{changeFiles, tip})
 		}
 
 		c.cutOff = backups.FilterPieces(backups.TipsOf(groups[id]), func(p piece) bool {
@@ -66,7 +66,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 	return copies
 }
 
-// sayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
+// sayWarnings warns about gaps and rollbacks in the copy, and about change files that the bucket has only as old object versions.
 func (c JournalCopy) sayWarnings(env backups.Env) {
 	for _, p := range c.cutOff {
 		env.Say("WARNING: a change file of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
@@ -82,11 +82,11 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 	}
 }
 
-// Verify reads the pieces that Copies needs, and marks damaged ones so that Copies then skips them.
+// Verify reads the change files that Copies needs, and marks damaged ones so that Copies then skips them.
 //
-// An unreadable piece is an error, with two exceptions. One is a piece whose bytes are also in other pieces. The other is a
-// piece that the given key does not open, on a branch that ended long before the backup. Such a branch never expires, so it
-// can outlive its key.
+// An unreadable file is an error, with two exceptions: its bytes are also in other change files, or it cannot be decrypted with
+// the given key and belongs to a branch that ended long before the backup. Such a branch never expires, so it can outlive its
+// key.
 func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadablePiece
@@ -117,8 +117,8 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		}
 	}
 
-	// The replacement pieces may have turned out to be damaged. Fail then, rather than drop an unreadable
-	// piece that may be intact.
+	// The substitutes for an unreadable change file may have turned out to be damaged. In that case fail, rather than drop a file
+	// that may be intact.
 	for _, p := range bypassed {
 		if len(js.detour(p.piece)) == 0 {
 			return p.err
@@ -132,7 +132,7 @@ type unreadablePiece struct {
 	err error
 }
 
-// withoutContent returns an empty piece that records only the journal's position at p's time.
+// withoutContent turns p into an empty change file, which records only the journal's position at p's time.
 func withoutContent(p piece) piece {
 	p.Whole = false
 	p.Previous = p.End
@@ -160,7 +160,8 @@ func (js *journals) detour(p piece) (files []backups.File) {
 	return files
 }
 
-// uncheckedBranch returns a branch of Copies, with only the pieces whose paths are not in checked.
+// uncheckedBranch returns the first branch in js.Copies that has change files whose paths are not in checked. The result contains
+// only those files.
 func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
 	for _, c := range js.Copies(now) {
 		for _, b := range c.branches {
@@ -173,14 +174,15 @@ func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ b
 	return branch{}, false
 }
 
-// verifyPieces reads pieces, and marks damaged ones. It stops at the first unreadable piece, and returns it.
-func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, pieces []piece, checked map[string]bool) (piece, error) {
+// verifyChangeFiles reads the given change files, and marks the damaged ones. It stops at the first unreadable file, and returns
+// it.
+func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, changeFiles []piece, checked map[string]bool) (piece, error) {
 	if err := in.ReadKeys(); err != nil {
 		return piece{}, err
 	}
 
-	for i, f := range backups.Prefetch(ctx, backups.FilesOf(pieces)) {
-		p := pieces[i]
+	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
+		p := changeFiles[i]
 		if f.NeedsDownload() { // not prefetched, so the object may be corrupt
 			f = f.WithSubstitutes(js.detour(p))
 		}
@@ -199,7 +201,7 @@ func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, pieces 
 	return piece{}, nil
 }
 
-// replace updates the piece that has the same path as changed.
+// replace overwrites the change file in js that has the same path as changed.
 func (js *journals) replace(changed piece) {
 	for i, p := range js.pieces {
 		if p.Path() == changed.Path() {
@@ -224,7 +226,7 @@ func copyPiece(ctx context.Context, in *backups.Input, w io.Writer, f backups.Fi
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
-	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must still notice its loss
+	if len(c.branches) == 0 { // the backup may not list this journal, but the restore must still notice its loss
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
 
@@ -236,9 +238,9 @@ func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions [
 	return versions
 }
 
-func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, pieces []piece) error {
-	for i, f := range backups.Prefetch(ctx, backups.FilesOf(pieces)) {
-		if err := copyPiece(ctx, in, w, f, pieces[i].Length()); err != nil {
+func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []piece) error {
+	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
+		if err := copyPiece(ctx, in, w, f, changeFiles[i].Length()); err != nil {
 			return err
 		}
 	}

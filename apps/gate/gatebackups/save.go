@@ -15,47 +15,48 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file stores the next piece of a gate's journal.
+// This file stores the next change file of a gate's revocation journal.
 
-// wholeEvery is the longest interval between whole copies. It bounds the pieces that a run must list for a gate without
-// nightly backups, such as the second gate on a store.
+// wholeEvery is the longest interval between complete copies of a journal. It bounds how many change files SaveJournal must list
+// for a gate that makes no nightly backups, such as the second gate on a shared store.
 const wholeEvery = 26 * time.Hour
 
-// JournalSource is a gate's journal.
+// JournalSource describes the live revocation journal that SaveJournal backs up.
 type JournalSource struct {
 	File    *os.File
 	Origin  backups.JournalOrigin
-	Country registry.Country // of the provider
+	Country registry.Country // the provider's country
 
-	// Compare is backups.Source.Compare. It is nil while the gate is stopped.
+	// Compare lets the running gate check itself against the stored files, as in backups.Source. It is nil if the gate is
+	// stopped.
 	Compare func(path string) error
 
-	// Stopped means that the gate is not responding. A piece is then stored only if the journal has grown. Otherwise a
-	// forgotten timer would extend a dead timeline, which would overlap with its successor.
+	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Otherwise a
+	// forgotten backup timer would keep extending a dead timeline, which would overlap with its successor.
 	Stopped bool
 
-	// Incomplete means that the file may lack entries that the gate has acknowledged. A piece is then stored only if the
-	// journal has grown, and it gets the time of the previous piece.
+	// Incomplete means that File may lack entries that the gate has acknowledged. A change file is then stored only if the
+	// journal has grown, and it carries the time of the previous change file.
 	Incomplete bool
 
-	// Whole asks for a copy that needs no earlier piece.
+	// Whole requests a complete copy of the journal, which depends on no earlier change file.
 	Whole bool
 }
 
 // ErrUnknownJournal is returned for a Stopped or Incomplete journal that has no earlier copy in its timeline.
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
-// saver is one run of SaveJournal.
+// saver holds the state of one SaveJournal call.
 type saver struct {
 	*backups.Output
 	to backups.Destination
 }
 
-// SaveJournal stores the part of a journal that is not yet at the destination. It returns the path of the new piece,
-// if any.
+// SaveJournal stores the part of a revocation journal that is not yet at the backup destination. It returns the path of the new
+// change file, or "" if it wrote none.
 func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource) (string, error) {
 	retry := backups.ShortRetry
-	if from.Whole { // it belongs to a full backup
+	if from.Whole { // a complete copy is part of a full backup
 		retry = backups.LongRetry
 	}
 	to, err := output.OpenDestination(backups.Source{Compare: from.Compare}, from.Country, retry)
@@ -69,7 +70,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 	if err != nil {
 		return "", err
 	}
-	_ = to.Compare(backups.FilesOf(stored)) // a gate that is held or unavailable may still have new revocations
+	_ = to.Compare(backups.FilesOf(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
 
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
@@ -89,8 +90,8 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 	return s.putPiece(ctx, next, from.File, stored)
 }
 
-// recentPieces lists only a journal's last whole copy and the pieces after it, so the number of requests does not grow with
-// the retention period. If origin has no timeline, it uses the timeline of the last whole copy.
+// recentChangeFiles lists only a journal's last complete copy and the change files after it, so the number of requests does not
+// grow with the retention period. If origin has no timeline, it uses the timeline of the last complete copy.
 func (s saver) recentPieces(ctx context.Context, origin backups.JournalOrigin) ([]piece, error) {
 	wholes, err := s.to.List(ctx, backups.WholePrefix(origin.Journal), "")
 	if err != nil {
@@ -111,10 +112,10 @@ func (s saver) recentPieces(ctx context.Context, origin backups.JournalOrigin) (
 	return append([]piece{base}, later...), err
 }
 
-// nextPiece describes the next piece to store. It continues the furthest stored piece that a restore can reach
-// and that still matches the journal.
+// nextChangeFile describes the next change file to store. It starts at the furthest stored position that a restore can reach and
+// that still matches the live journal.
 func (s saver) nextPiece(from JournalSource, stored []piece) (piece, error) {
-	next := piece{JournalOrigin: from.Origin, Time: s.Now()} // the time is taken before the size
+	next := piece{JournalOrigin: from.Origin, Time: s.Now()} // read the clock before the size
 	if from.Incomplete {
 		next.Time = stored[len(stored)-1].Time
 	}
@@ -142,8 +143,8 @@ func (s saver) nextPiece(from JournalSource, stored []piece) (piece, error) {
 	return next, nil
 }
 
-// warnOfRollback warns if the journal no longer matches its last piece. If the rollback started a new timeline, that piece
-// is in the previous one.
+// warnOfRollback warns if the live journal does not match its last change file. If the rollback started a new timeline, that file
+// is in the previous timeline.
 func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
 	if len(stored) == 0 {
 		stored, err = s.recentPieces(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// underWay counts the look-ups that the gates of a world have begun and not ended. Gates also look records up in the
-// background. If the clock jumped meanwhile, the answer would be stale, and the gate would repeat that failure to the test.
+// underWay counts the registry lookups that a world's gates have in flight, including background lookups. If the clock jumped
+// during a lookup, the response would be stale, and the gate would return that cached failure to the test.
 type underWay struct {
 	mu    sync.Mutex
 	count int
@@ -22,7 +22,7 @@ func (u *underWay) add(n int) {
 	u.count += n
 }
 
-// between runs f when no look-up is under way, and lets none begin meanwhile.
+// between waits until no lookup is in flight, then runs f while blocking new lookups.
 func (u *underWay) between(f func()) error {
 	return testkit.Poll(context.Background(), testkit.Patience, testkit.Condition("the end of the gates' look-ups", func() bool {
 		u.mu.Lock()
@@ -34,7 +34,8 @@ func (u *underWay) between(f func()) error {
 	}))
 }
 
-// countedTrust counts a look-up until its context ends. A context without a deadline lives as long as the resolver.
+// countedTrust counts each lookup as in flight until its context ends. It ignores contexts without a deadline, which live as long
+// as the resolver.
 type countedTrust struct {
 	resolver.Trust
 	underWay *underWay

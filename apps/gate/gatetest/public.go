@@ -24,11 +24,13 @@ func SerialBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, test)
 }
 
-// All resolvers share the coders of their caches, which the first answer makes. Their channels must belong to no bubble.
+// makeCoders triggers one lookup outside any synctest bubble. The first lookup creates the cache coders that all resolvers share,
+// and their channels must not belong to a bubble.
 var makeCoders sync.Once
 
-// Public is InBubble for the tests of companies, which dial http://localhost with real sockets, whatever their
-// transport is. Its gates have https addresses. Transport reaches them without TLS, and carries their notices.
+// NewWithHTTPS is like NewInBubble, but its gates have https URLs. Tests of companies need that, because company code dials
+// http://localhost on real sockets, whatever its transport. World.Transport reaches these gates without TLS, and the gates send
+// their notices through it.
 func Public(t testing.TB) *World {
 	w := InBubble(t)
 	w.public = true
@@ -36,7 +38,7 @@ func Public(t testing.TB) *World {
 	return w
 }
 
-// Site lets h answer at https://domain in a world that Public has made.
+// ServeDomain serves h at https://domain. The world must come from NewWithHTTPS.
 func (w *World) Site(domain string, h http.Handler) {
 	w.vaults.Store(domain+":443", w.Server(h).Listener.Addr().String())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Restorable is InBubble with a trust file that also names the log which Restore begins.
+// NewRestorable is like NewInBubble, but its trust file also lists the new log that World.Restore starts.
 func Restorable(t testing.TB) *World {
 	w := InBubble(t)
 	w.TrustFile += "log " + w.registry.Restore(w.registry).Key() + "\n"
@@ -17,25 +17,25 @@ func Restorable(t testing.TB) *World {
 	return w
 }
 
-// Backup returns the registry as it is now.
+// Backup returns a snapshot of the registry, for Restore.
 func (w *World) Backup() *rogue.Registry {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.registry.Fork()
 }
 
-// Restore lets the registry go on from a backup.
+// Restore rolls the registry back to a snapshot from Backup, and starts a new timeline.
 func (w *World) Restore(backup *rogue.Registry) {
 	w.settle()
 	w.publish(func() { w.registry = w.registry.Restore(backup) })
 }
 
-// UpdateBy is Update with another rotation key than the first.
+// UpdateBy is like Update, but signs with the given rotation key instead of the first one.
 func (r *Record) UpdateBy(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
 }
 
-// DeactivateBy is Deactivate with another rotation key than the first, so that the first can undo it.
+// DeactivateBy is like Deactivate, but signs with the given rotation key, so that the first rotation key can undo it.
 func (r *Record) DeactivateBy(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
 }

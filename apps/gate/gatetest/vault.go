@@ -26,10 +26,10 @@ type Vault struct {
 	Gate   *gate.Gate
 
 	handler atomic.Pointer[http.Handler]
-	serving atomic.Int64 // requests
+	serving atomic.Int64 // the number of requests in progress
 }
 
-// Vault starts a provider's gate. configure may be nil. Unless it sets other stores, the gate has its own in a
+// Vault creates a provider and starts its gate. configure may be nil. Stores that configure does not set are created in a
 // temporary directory.
 func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
@@ -63,7 +63,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	return v
 }
 
-// Stores gives a configuration the stores that it lacks, in a temporary directory.
+// FillStores creates, in a temporary directory, the database and the file storage that c lacks.
 func (w *World) Stores(c *gate.Config) {
 	if c.Rows == nil {
 		rows, err := boltdb.Open(filepath.Join(w.T.TempDir(), "rows"))
@@ -79,8 +79,8 @@ func (w *World) Stores(c *gate.Config) {
 	}
 }
 
-// Sibling returns another gate with v.Config. It knows nothing but what is in the stores. Unless v.Config names a
-// journal, the gate gets a new one.
+// NewSiblingGate starts another gate with v.Config, which shares only the stores with the vault's other gates. Unless v.Config
+// names a revocation journal, the gate gets a new one.
 func (v *Vault) Sibling() *gate.Gate {
 	c := v.Config
 	if c.Revocations == "" {
@@ -90,22 +90,23 @@ func (v *Vault) Sibling() *gate.Gate {
 	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
-	g.Checks(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
+	g.Checks(v.w.T.Context()) // verify the provider's record now, before a test makes the registry fail
 	v.w.settle()
 	return g
 }
 
-// Serve lets h answer at the vault's address from now on. It is safe for concurrent use.
+// Serve makes h handle all further requests to the vault's address. It is safe for concurrent use.
 func (v *Vault) Serve(h http.Handler) { v.handler.Store(&h) }
 
-// Idle waits until all handlers have returned. A client can have its whole answer before that.
+// WaitIdle waits until all request handlers have returned. A client can receive its whole response before that.
 func (v *Vault) Idle() {
 	for v.serving.Load() > 0 {
 		runtime.Gosched()
 	}
 }
 
-// Client discovers the gate. The result has the time as it is now: get another after World.Pass.
+// Client discovers the gate, and returns a client for it. The client's clock does not follow World.Advance, so get a new client
+// after calling that.
 func (v *Vault) Client() *vault.Gate {
 	v.w.T.Helper()
 	g, err := vault.Discover(v.w.T.Context(), v.ID, &v.Record.Record, v.w.Transport)
@@ -113,40 +114,41 @@ func (v *Vault) Client() *vault.Gate {
 	return g
 }
 
-// At returns the holder's session at a vault.
+// SessionAt returns the holder's session at a vault.
 func (p Passport) At(v *Vault) *vault.Session { return v.Client().As(p.Auth, vault.ScopeHolder) }
 
-// AddStrand makes a ready place, with the file "a.txt" that says "hello".
+// AddStrand creates a folder in v, and adds its strand to the passport. The folder contains the file "a.txt", with the content
+// "hello".
 func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility, class ...string) registry.Disclosure {
 	w := p.w
 	s := p.At(v)
 	w.T.Helper()
-	place, err := s.Place(w.T.Context(), id, "")
+	folder, err := s.Place(w.T.Context(), id, "")
 	w.check(err)
-	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: v.ID, Path: place.Path, Visibility: visibility, Class: class})
+	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: v.ID, Path: folder.Path, Visibility: visibility, Class: class})
 	w.check(err)
 	p.Swap("", d.Digest)
 	_, err = s.Disclose(w.T.Context(), id, d.Text)
 	w.check(err)
-	w.check(s.Put(w.T.Context(), place.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
+	w.check(s.Put(w.T.Context(), folder.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
 	return d
 }
 
-// Swap takes one digest out of the record and puts another in. Either may be empty.
+// SwapStrand replaces the strand digest out with in, and publishes the record. Either digest may be empty.
 func (p Passport) Swap(out, in registry.Digest) {
 	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), in), func(d registry.Digest) bool { return d == out || d == "" })
 	slices.Sort(p.Strands)
 	p.Update()
 }
 
-// Draft returns the content of a grant to read purchases for 90 days.
+// DraftGrant returns an unsigned grant to read purchases for 90 days.
 func (w *World) Draft(v *Vault, to Organisation, paths ...string) grant.Content {
 	now := w.Now().Unix()
 	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: to.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{Purchases}, Purpose: Purpose}}
 }
 
-// Give signs a grant, and deposits it.
+// GiveGrant signs a grant, and deposits it at v.
 func (p Passport) Give(v *Vault, c grant.Content) *grant.Grant {
 	p.w.T.Helper()
 	g, err := c.Sign(p.Grant)

@@ -1,6 +1,6 @@
-// Package gatetest sets the scene for tests of gates and their clients: a registry with real proofs, passports,
-// companies, and real gates, on loopback or in memory. Its clock can be put forward, and its registry can fail or
-// lie, which no node can be made to do. The tests of cmd/dcann/clitest use real nodes instead.
+// Package gatetest provides fixtures for tests of gates and their clients: a registry with real proofs, passports, companies, and
+// real gates, on loopback or in memory. Unlike with a real node, a test can advance the clock, and make the registry fail or lie.
+// The tests in cmd/dcann/clitest use real nodes instead.
 package gatetest
 
 import (
@@ -26,7 +26,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Terms of the vocabulary. A Company is accredited for Purpose with Purchases and Interest.
+// Data Privacy Vocabulary (DPV) terms for tests. World.Company is accredited for Purpose, with the classes Purchases and
+// Interest.
 const (
 	Purchases = dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"
 	Interest  = dpv.PersonalDataPrefix + "Interest"
@@ -34,21 +35,22 @@ const (
 	Purpose   = dpv.PurposePrefix + "ServicePersonalisation"
 )
 
-// World is one country with its clock. Only Now and Lookups are safe for concurrent use.
+// World is a test environment with one country's registry and an adjustable clock. Only Now and Lookups are safe for concurrent
+// use.
 type World struct {
 	T         testing.TB
 	Trust     resolver.Trust
-	Transport *http.Transport // for clients of gates
+	Transport *http.Transport // the transport that clients use to reach the gates
 
-	public bool // see Public
+	public bool // see NewWithHTTPS
 
-	TrustFile, Node string // the content and the URL from which another process makes the same Trust
+	TrustFile, Node string // the trust file's text and the node's URL, to rebuild Trust in another process
 
 	ahead    atomic.Int64
 	underWay underWay
 	inBubble bool
-	readings atomic.Int64 // of the clock
-	vaults   sync.Map     // from localhost:PORT to the address of the listener
+	readings atomic.Int64 // the number of calls to Now
+	vaults   sync.Map     // maps a vault's host:port to its listener's address
 
 	mu       sync.Mutex
 	registry *rogue.Registry
@@ -58,13 +60,13 @@ type World struct {
 	lookups  map[registry.ID]int
 }
 
-// New returns a world on loopback that ends with the test.
+// New returns a world whose servers listen on loopback, and stop when the test ends.
 func New(t testing.TB) *World {
 	return newWorld(t, false)
 }
 
-// InBubble is New for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. No timeout
-// and no background work of a gate then depends on the machine's speed or on the date.
+// NewInBubble is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A gate's
+// timeouts and background work then depend neither on the machine's speed nor on the date.
 func InBubble(t testing.TB) *World {
 	w := newWorld(t, true)
 	w.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -92,7 +94,7 @@ func newWorld(t testing.TB, inBubble bool) *World {
 // AddNode starts another node of the registry, and returns its URL. Trust does not list it.
 func (w *World) AddNode() string { return w.Server(http.HandlerFunc(w.answer)).URL }
 
-// Server lets h answer in this world for the rest of the test.
+// Server starts an HTTP server for h in this world, which runs until the test ends.
 func (w *World) Server(h http.Handler) *httptest.Server {
 	if w.inBubble {
 		return memnet.Serve(w.T, h)
@@ -102,14 +104,14 @@ func (w *World) Server(h http.Handler) *httptest.Server {
 	return server
 }
 
-// settle waits, in a bubble, until the gates' background work has nothing to do.
+// settle waits until the gates' background goroutines are idle. Outside a synctest bubble it does nothing.
 func (w *World) settle() {
 	if w.inBubble {
 		synctest.Wait()
 	}
 }
 
-// resolving returns the options for a resolver in this world.
+// resolverOptions returns the options for a resolver in this world.
 func (w *World) resolving() resolver.Options {
 	o := resolver.Options{Now: w.Now, Timeout: time.Minute}
 	if w.inBubble {
@@ -126,7 +128,7 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
-	if !w.inBubble && time.Since(w.sealed) > time.Minute { // as a real registry does, or a slow test gets stale proofs
+	if !w.inBubble && time.Since(w.sealed) > time.Minute { // re-seal like a real registry, or slow tests get stale proofs
 		w.seal()
 	}
 	view := w.view
@@ -140,7 +142,7 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	view.ServeHTTP(to, r)
 }
 
-// publish changes the registry, and seals it.
+// publish applies a change to the registry, and publishes the new state.
 func (w *World) publish(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -153,16 +155,16 @@ func (w *World) seal() {
 	w.sealed = time.Now()
 }
 
-// Now is the clock of the registry and of all gates.
+// Now returns the current time of the registry and of all gates.
 func (w *World) Now() time.Time {
 	now := time.Now().Add(time.Duration(w.ahead.Load()))
-	if w.inBubble { // whose clock stands still during work, while a gate orders its rows by the microsecond
+	if w.inBubble { // a bubble's clock stands still during work, but a gate orders its rows by the microsecond
 		now = now.Add(time.Duration(w.readings.Add(1)) * time.Microsecond)
 	}
 	return now
 }
 
-// Pass puts the clock forward, between two look-ups of the gates.
+// Advance moves the clock forward by d. It first waits until no gate has a registry lookup in flight.
 func (w *World) Pass(d time.Duration) {
 	w.settle()
 	w.check(w.underWay.between(func() {
@@ -170,7 +172,7 @@ func (w *World) Pass(d time.Duration) {
 	}))
 }
 
-// Refresh lets so much time pass that gates ask the registry again.
+// ExpireCaches advances the clock just far enough that gates refresh their cached records from the registry.
 func (w *World) Refresh() { w.Pass(resolver.DefaultRefresh + time.Second) }
 
 // Resolver returns a new resolver for a client.
@@ -182,18 +184,19 @@ func (w *World) Resolver() *resolver.Resolver {
 	return r
 }
 
-// Events stands for the registry's events in Fail. The registry serves none by itself.
+// EventStreamID is a pseudo record ID with which SetFault installs a handler for the registry's event stream. The fake registry
+// has no event stream of its own.
 const Events registry.ID = "events"
 
-// Fail makes the registry answer for one record with a fault. nil ends that.
+// SetFault makes fault handle the registry's lookups of one record. A nil fault restores normal responses.
 func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.faults[id] = fault
 }
 
-// Lagging returns the fault of a node that stays at the registry's present state. With catchesUp, it answers a linearizable
-// read from the newest state.
+// LaggingNode returns a fault for SetFault that keeps serving the registry's current state, like a node that has fallen behind.
+// If catchesUp is set, it serves linearizable reads from the newest state.
 func (w *World) Lagging(catchesUp bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
@@ -211,13 +214,13 @@ func (w *World) Lagging(catchesUp bool) http.HandlerFunc {
 	}
 }
 
-// Down is the fault of a registry that cannot be reached.
+// RegistryDown is a fault for World.SetFault: the registry reports that it is unavailable.
 func Down(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
 
-// Lying is the fault of a registry that says without proof that a record does not exist.
+// RegistryLying is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
 func Lying(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.NotFound) }
 
-// Lookups returns how often the registry was asked for a record.
+// Lookups returns how many requests the registry has received for a record.
 func (w *World) Lookups(id registry.ID) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -245,17 +248,17 @@ func (r *Record) Update() {
 	r.w.publish(func() { r.w.registry.Change(r.ID, &r.Record) })
 }
 
-// Deactivate deactivates the record.
+// Deactivate publishes the record's deactivation.
 func (r *Record) Deactivate() {
 	r.w.publish(func() { r.w.registry.Change(r.ID, nil) })
 }
 
-// Accredit gives an organisation a status.
+// Accredit publishes an organisation's accreditation status and epoch.
 func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
 	r.w.publish(func() { r.w.registry.Accredit(r.ID, status, epoch) })
 }
 
-// AddKey lists a new key, and publishes that.
+// AddKey generates a key, adds it to the record, and publishes the record.
 func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Signer {
 	key := testkit.KeyOf(alg)
 	r.Keys = append(r.Keys, registry.Key{ID: id, Key: key.Public().Multikey(), Use: []registry.Use{use}})
@@ -263,7 +266,7 @@ func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Si
 	return grant.Signer{ID: r.ID, KeyID: id, Key: key}
 }
 
-// Organisation is an accredited company or provider with a sign key.
+// Organisation is an accredited company or provider with a signing key.
 type Organisation struct {
 	*Record
 	Signer grant.Signer
@@ -278,22 +281,22 @@ func (w *World) organisation(content registry.Record) Organisation {
 	return o
 }
 
-// Company returns a recipient with the domain shop.example. Its use has these bounds, which may be nil.
+// Company registers a company with the domain shop.example. most sets the bounds of its accredited use, and may be nil.
 func (w *World) Company(most *registry.Bounds) Organisation { return w.CompanyAt("shop.example", most) }
 
-// CompanyAt is Company with another domain. Gates send their notices to localhost:PORT.
+// CompanyAt is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
 func (w *World) CompanyAt(domain string, most *registry.Bounds) Organisation {
 	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 
-// CompanyNamed returns a recipient like Company's, with another name. This registry cannot rename an organisation.
+// CompanyNamed registers a company with the given name. It exists because this registry cannot rename an organisation.
 func (w *World) CompanyNamed(name string) Organisation {
 	return w.organisation(registry.Record{Name: name, Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})
 }
 
-// Provider returns a provider with this endpoint, and no gate.
+// Provider registers a provider with this endpoint. It starts no gate.
 func (w *World) Provider(endpoint string) Organisation {
 	if w.public {
 		endpoint = strings.Replace(endpoint, "http://", "https://", 1)
@@ -302,7 +305,7 @@ func (w *World) Provider(endpoint string) Organisation {
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}})
 }
 
-// Attestor returns an attestor with this domain, and no server.
+// Attestor registers an attestor with this domain. It starts no server.
 func (w *World) Attestor(domain string) Organisation {
 	return w.organisation(registry.Record{Name: "Telecom", Domain: domain, Roles: []registry.Role{registry.RoleAttestor}})
 }
@@ -320,7 +323,7 @@ type Passport struct {
 	Grant, Auth grant.Signer
 }
 
-// Passport returns a new one.
+// Passport registers a new passport.
 func (w *World) Passport() Passport {
 	var p Passport
 	p.Record, p.Grant = w.create(registry.Record{Kind: registry.Passport}, "grant-1", registry.UseGrant)
@@ -328,7 +331,7 @@ func (w *World) Passport() Passport {
 	return p
 }
 
-// check ends the test after an error.
+// check fails the test immediately if err is not nil.
 func (w *World) check(err error) {
 	w.T.Helper()
 	if err != nil {

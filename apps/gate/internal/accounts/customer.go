@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// NoCustomer returns the error for a passport that is not a customer.
+// NotCustomerError returns the error for a passport that is not a customer.
 func NoCustomer(passport registry.ID) error {
 	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }
@@ -40,7 +40,7 @@ func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passpor
 		}
 		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.Alias(string(passport))})
 
-		a = t.Account(passport) // journal.RecordEntry has changed it
+		a = t.Account(passport) // reload: journal.RecordEntry has changed the account
 		a.Blocked = blocked
 		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
 		t.PutAccount(passport, a)

@@ -24,7 +24,7 @@ const maxAbsences = 24
 // and end. The end is 0 while the customer is away.
 func (c CustomerRow) IsAway() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// SetAway records that a customer left or came back at a time. It does nothing if the row says so already.
+// SetAway records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
 func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
@@ -38,7 +38,7 @@ func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
-// MarkAwayIfNoPlaces records that a customer has left, if they have no place any more.
+// SetAwayIfNoFolders records that a customer has left, if their last folder is gone.
 func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 	if t.Account(holder).Live.Places == 0 {
 		SetAway(t, holder, true, at)
@@ -46,25 +46,26 @@ func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 }
 
 const (
-	// departureWorkers is enough to keep the pace of passes with a registry that is 300 ms away.
+	// departureWorkers is the number of concurrent lookups. It keeps a store walk at full pace with 300 ms of registry latency.
 	departureWorkers = 64
 
-	// skipUnreachable is how long a walk skips the customers of a country whose registry has not answered.
+	// skipUnreachable is how long a walk skips a country's customers after its registry has failed to respond.
 	skipUnreachable = time.Minute
 )
 
-// Departures walks through all customers, looks up those with a place in the registry, and updates their absences. A holder
-// can close the passport or move a strand without telling this gate.
+// DepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer who has a
+// folder, because a holder can deactivate the passport or move a strand without notifying this gate.
 type Departures struct {
 	Store   rows.Store
 	Parties *lookups.Resolver
 	Now     func() time.Time
 
-	unreachable sync.Map // country -> the time.Time at which its registry did not answer
+	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
 }
 
-// Each calls fn for each customer after a passport, in their order, and stops at the first error. It holds one page of
-// customers at a time. unchecked says that the passport could not be proved, and that its customer is left unchanged.
+// Each updates the absences of the customers whose passports sort after the given one, and calls fn for each in order. It stops
+// at the first error, and holds one page of customers in memory at a time. unchecked means that the passport could not be
+// verified, so that customer's absences are unchanged.
 func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.Page[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
@@ -96,7 +97,7 @@ func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id reg
 	}
 }
 
-// checkPage updates the absences of a page of accounts. It reports for each whether its passport could not be proved.
+// checkPage updates the absences of a page of accounts. unchecked[i] is true if the passport of page[i] could not be verified.
 func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
 	unchecked = make([]bool, len(page))
 	var lookups errgroup.Group
@@ -129,7 +130,7 @@ func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Ac
 	return unchecked, lookups.Wait()
 }
 
-// lookUp asks a registry up to three times, because it may have a low rate limit.
+// lookUp resolves a passport. It tries up to three times, because the registry may have a low rate limit.
 func (d *Departures) lookUp(ctx context.Context, id registry.ID) *lookups.Resolved {
 	for try := 1; ; try++ {
 		holder := d.Parties.FindInPass(ctx, id)
@@ -142,8 +143,8 @@ func (d *Departures) lookUp(ctx context.Context, id registry.ID) *lookups.Resolv
 	}
 }
 
-// updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
-// their places. A change is dated to the record's last update.
+// updateAbsence records whether a customer is away. A customer is present while their registry record lists the strand of one of
+// their folders. A change is dated to the record's last update.
 func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, now time.Time) error {
 	at := holder.Updated
 	if at.Unix() <= 0 { // an erased passport has no history
@@ -151,8 +152,8 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, 
 	}
 
 	inUse := func(p rows.Place) bool {
-		// A wallet creates the place first, and adds its strand to the record afterwards. In between, the place counts as in
-		// use.
+		// A wallet creates the folder first, and adds its strand to the record afterwards. In between, the folder is treated as
+		// in use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
 		return p.Deleted == "" && (awaitsStrand || p.InRecord(holder.Record) != nil)
 	}
@@ -165,7 +166,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, 
 		return away, changed
 	}
 
-	// Most customers have not changed, so look without a lock first.
+	// Most customers have not changed, so check without a lock first.
 	changed, err := rows.Query(ctx, s, func(t *rows.Txn) bool {
 		_, changed := evaluate(t)
 		return changed

@@ -1,2 +1,2 @@
-// Package accounts keeps what a provider needs to admit, limit and bill its customers. Start reading at CustomerRow.
+// Package accounts stores the data that a provider needs to admit, limit and bill its customers. Start reading at CustomerRow.
 package accounts

@@ -21,12 +21,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file manages invitations: one-time codes with which a passport becomes a customer of the vault. An invitation carries
-// the Profile, such as the quota, that the new customer gets, and may carry folders that have the customer's files.
+// This file manages invitations: one-time codes with which a passport becomes a customer of the vault. An invitation carries the
+// new customer's Profile, such as the quota, and may carry existing folders with the customer's files.
 //
-// An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation has the expiry time, and
-// exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and stays afterwards.
-// A third row, under rows.PrefixInvitationID, leads from the invitation's id to the hash.
+// An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation holds the expiry time, and
+// exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and is kept afterwards. A
+// third row, under rows.PrefixInvitationID, maps the invitation's ID to the hash.
 
 // Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
 type Invitation struct {
@@ -46,7 +46,7 @@ const (
 	statusRedeemed = "redeemed"
 )
 
-// Compare orders invitations by their creation, and those of one second by their id.
+// Compare orders invitations by creation time, then by ID.
 func (i Invitation) Compare(other Invitation) int {
 	return cmp.Or(i.Created.Compare(other.Created), cmp.Compare(i.ID, other.ID))
 }
@@ -59,15 +59,15 @@ type InvitationRow struct {
 	Folders                  []Folder    `cbor:",omitempty"`
 }
 
-// readInvitation returns an invitation's row, after expireIfInDoubt.
+// readInvitation returns an invitation's row, with expireIfInDoubt applied.
 func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	found = t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.expireIfInDoubt(t)
 	return row, found
 }
 
-// expireIfInDoubt ends an invitation with folders at a restore that lacked a journal, which may have had its redemption or its
-// cancellation.
+// expireIfInDoubt expires an invitation with folders if it predates a restore that lacked a revocation journal. The missing
+// journal may have recorded that the invitation was redeemed or cancelled.
 func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
 	if len(row.Folders) == 0 {
 		return
@@ -86,8 +86,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// InvitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations and
-// redemptions are repeated after a restore. Its first 12 characters are the invitation's id.
+// InvitationAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
+// cancellations and redemptions. Its first 12 characters are the invitation's ID.
 func InvitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
 
 const idLength = 12
@@ -106,8 +106,7 @@ func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
 		Redeemed: rows.TimeOrZero(row.Redeemed)}
 }
 
-// eachInvitation calls fn for each invitation in the order of the hashes, and stops at the first error. It holds one page at
-// a time.
+// eachInvitation calls fn for each invitation in hash order, and stops at the first error. It holds one page in memory at a time.
 func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row InvitationRow) error) error {
 	for after := ""; ; {
 		var page map[string]InvitationRow
@@ -134,10 +133,10 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 	}
 }
 
-// invitationsAfter returns a page of invitations by their hash, without damaged rows. last is the hash at which the page ends,
-// or "" if no page follows.
+// invitationsAfter returns the page of invitations that follows the hash after, keyed by hash. It skips damaged rows. last is the
+// hash at which the page ends, or "" if no page follows.
 func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
-	// An invitation may have only one of its two rows, so the page ends where the first of the two scans has stopped.
+	// An invitation may have only one of its two rows, so scan both prefixes, and end the page at the lower of their last keys.
 	infos := rows.Scan[rows.Raw](t, rows.PrefixInvitationInfo, after, rows.PageSize)
 	end := ""
 	if len(infos) == rows.PageSize {
@@ -179,11 +178,11 @@ func DropInvitation(t *rows.Txn, hash string) {
 	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
 }
 
-// Invitations keeps the invitations, and admits new customers.
+// Invitations manages the stored invitations, and admits new customers.
 type Invitations struct {
 	Store    rows.Store
 	Now      func() time.Time
-	Required bool // gate.Config.Invitations
+	Required bool // new customers need an invitation (gate.Config.Invitations)
 }
 
 // RedeemedBy returns the passport that has redeemed the invitation with this id.
@@ -202,7 +201,7 @@ func (is *Invitations) RedeemedBy(ctx context.Context, id string) (registry.ID, 
 	return row.By, err
 }
 
-// Each calls fn for each invitation, in no useful order, and stops at the first error.
+// Each calls fn for each invitation, in no particular order, and stops at the first error.
 func (is *Invitations) Each(ctx context.Context, fn func(Invitation) error) error {
 	return eachInvitation(ctx, is.Store, func(hash string, row InvitationRow) error { return fn(row.toAPI(hash, is.Now())) })
 }
@@ -219,7 +218,7 @@ func (is *Invitations) Cancel(ctx context.Context, id string) error {
 	return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
 		var row InvitationRow
 		hasInfo := t.Get(rows.PrefixInvitationInfo+hash, &row)
-		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.Raw)) { // an earlier release leaves the row of the id behind
+		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.Raw)) { // older releases leave a stale ID row behind
 			return errNoInvitation
 		}
 		if row.By != "" {
@@ -232,7 +231,8 @@ func (is *Invitations) Cancel(ctx context.Context, id string) error {
 	})
 }
 
-// hashOf returns the hash of the invitation with this id. It has to search for one that an earlier release has made.
+// hashOf returns the code hash of the invitation with this ID. Invitations from earlier releases have no ID row, so it falls back
+// to a full scan.
 func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ error) {
 	if _, err := hex.DecodeString(id); err != nil || len(id) != idLength {
 		return "", errNoInvitation
@@ -254,17 +254,16 @@ func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ er
 	return hash, rows.IgnoreStop(err)
 }
 
-// ErrRemoved is the answer to a removed customer who has no new invitation.
+// ErrCustomerRemoved is returned to a removed customer who presents no new invitation.
 var ErrRemoved = grant.Errorf(vault.InvitationNeeded,
 	"the provider has removed this customer: ask the provider for a new invitation")
 
-// ErrBadCode does not tell a stranger whether a code has ever existed.
+// ErrBadCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever existed.
 var ErrBadCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// Admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
-// customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an
-// invalid code.
+// Admit checks that a passport, whose account is a, may get a new folder. For a new or removed customer, it redeems the
+// invitation code and applies the invitation's profile. If the gate does not require invitations, it ignores an invalid code.
 func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrBlocked
@@ -299,8 +298,8 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 	return nil
 }
 
-// Redeem uses up the code of an invitation with folders, and returns them. The caller assigns them in the same transaction,
-// unless again says that this passport has redeemed the code before.
+// Redeem consumes the code of an invitation that carries folders, and returns those folders. The caller must assign them in the
+// same transaction, unless again is true, which means that this passport has already redeemed the code.
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)
@@ -316,12 +315,12 @@ func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_
 		return row.Folders, true, nil
 	case row.toAPI(hash, is.Now()).Status != statusOpen:
 		return nil, false, ErrBadCode
-	case row.Created <= rollback.ReadHistory(t).PurgeHoldStart(): // the journal of another gate is not replayed yet
+	case row.Created <= rollback.ReadHistory(t).PurgeHoldStart(): // another gate's journal is still to be replayed
 		return nil, false, grant.Errorf(vault.Unavailable, "the vault has lost recent changes, and cannot tell yet whether this "+
 			"invitation was used: try again later, or ask the provider for a new one")
 	}
 
-	// An existing customer keeps what the invitation does not set.
+	// An existing customer keeps the profile fields that the invitation does not set.
 	old := ReadCustomer(t, passport).Profile
 	profile := Profile{Label: cmp.Or(row.Profile.Label, old.Label), Plan: cmp.Or(row.Profile.Plan, old.Plan),
 		QuotaBytes: cmp.Or(row.Profile.QuotaBytes, old.QuotaBytes), QuotaFiles: cmp.Or(row.Profile.QuotaFiles, old.QuotaFiles)}
@@ -330,7 +329,7 @@ func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_
 	return row.Folders, false, nil
 }
 
-// use records that a passport has redeemed an invitation, and gives it a profile.
+// use records that a passport has redeemed an invitation, and sets that customer's profile.
 func (is *Invitations) use(t *rows.Txn, passport registry.ID, hash string, row InvitationRow, profile Profile) {
 	row.By = passport
 	row.Redeemed = is.Now().Unix()

@@ -11,30 +11,31 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file stores new invitations, and keeps two indexes of them: by folder, so that a folder is in at most one open
-// invitation, and by the account of a list, so that a second run of the list issues nothing twice. Both are guarded by the
-// lock rows.PrefixPlace. An entry counts only with its invitation, because a gate of 0.21.0 deletes only that.
+// This file stores new invitations, and maintains two indexes of them. The folder index keeps a folder out of more than one open
+// invitation. The account index, keyed by the label in a bulk invitation list, keeps a second run of the list from issuing
+// duplicates. The lock rows.PrefixPlace guards both. An index entry is valid only while its invitation exists, because a 0.21.0
+// gate deletes an invitation without its index entries.
 
-// Folder is an existing folder at the upstream, which an invitation gives to whoever redeems it.
+// Folder is an existing upstream folder that an invitation assigns to the customer who redeems it.
 type Folder struct {
 	Path   string   `json:"path"`
-	Strand string   `json:"strand,omitzero"` // the id that its strand gets, unless the passport uses that id
-	Class  []string `json:"class"`           // of its strand
+	Strand string   `json:"strand,omitzero"` // the new strand's ID, unless the passport already uses that ID
+	Class  []string `json:"class"`           // the new strand's data classes
 }
 
 func (f Folder) equal(other Folder) bool {
 	return f.Path == other.Path && f.Strand == other.Strand && slices.Equal(f.Class, other.Class)
 }
 
-// Request asks for one invitation.
+// InvitationRequest describes one invitation to issue.
 type Request struct {
-	// Secret is the random part of the code. A request with the secret of an existing invitation gets that invitation again.
+	// Secret is the random part of the code. Repeating a request with the same secret returns the existing invitation.
 	Secret  string   `json:"secret"`
 	Profile Profile  `json:"profile"`
 	Folders []Folder `json:"folders,omitempty"`
 }
 
-// Code returns the code of the invitation at this provider.
+// Code returns the invitation's code. If the invitation carries folders, the code also names the provider.
 func (r Request) Code(provider registry.ID) string {
 	if len(r.Folders) == 0 {
 		return r.Secret
@@ -42,21 +43,23 @@ func (r Request) Code(provider registry.ID) string {
 	return r.Secret + "@" + string(provider)
 }
 
-// matches reports whether an invitation is what r asks for. A customer's profile may have changed since its redemption.
+// matches reports whether a stored invitation has r's folders and profile. For a redeemed invitation it ignores the profile,
+// which may have changed since.
 func (r Request) matches(row InvitationRow) bool {
 	return slices.EqualFunc(r.Folders, row.Folders, Folder.equal) && (r.Profile == row.Profile || row.By != "")
 }
 
-// hasFolders stands in place of the expiry time in the first row of an invitation with folders. A gate of 0.21.0 cannot decode
-// it, and so fails the request, where it would otherwise admit the customer without the folders.
+// hasFolders is stored instead of the expiry time under rows.PrefixInvitation if an invitation carries folders. A 0.21.0 gate
+// cannot decode it, and so fails the request instead of admitting the customer without the folders.
 const hasFolders = "has folders"
 
-// listedAccount is the latest invitation for an account of a list, and the last run of a list that had this account.
+// listedAccount is an entry in the account index. It holds the hash of the account's latest invitation, and the ID of the last
+// bulk run that included the account.
 type listedAccount struct{ Hash, Run string }
 
 func accountKey(label string) string { return rows.PrefixInvitedAccount + rows.Alias("account", label) }
 
-// Issue stores an invitation. run identifies the run of a list, and is empty for a single invitation.
+// Issue stores a new invitation. run identifies the run of a bulk invitation list, and is empty for a single invitation.
 func (is *Invitations) Issue(t *rows.Txn, code string, r Request, valid time.Duration, run string) Invitation {
 	now := is.Now()
 	hash := hashOfCode(code)
@@ -65,7 +68,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r Request, valid time.Dur
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		row.Created = max(row.Created, rollback.ReadHistory(t).PurgeHoldStart()+1) // also within the second of a restore
+		row.Created = max(row.Created, rollback.ReadHistory(t).PurgeHoldStart()+1) // strictly after a restore in the same second
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
 	t.Put(rows.PrefixInvitationInfo+hash, row)
@@ -80,7 +83,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r Request, valid time.Dur
 	return row.toAPI(hash, now)
 }
 
-// Repeated returns the invitation with this code, if an earlier call has issued it.
+// FindByCode returns the invitation with this code, if it was already issued. It fails if that invitation does not match r.
 func (is *Invitations) Repeated(t *rows.Txn, code string, r Request) (_ Invitation, found bool, _ error) {
 	hash := hashOfCode(code)
 	row, found := readInvitation(t, hash)
@@ -90,8 +93,9 @@ func (is *Invitations) Repeated(t *rows.Txn, code string, r Request) (_ Invitati
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// OfAccount returns the open or redeemed invitation that an earlier run of a list has issued for the account of r, which is
-// its label. It notes that this run has had the account.
+// FindByAccount returns the open or redeemed invitation that an earlier bulk run issued for r's account, which is identified by
+// r.Profile.Label. It records that this run has seen the account, and fails if the run repeats it or the invitation differs from
+// r.
 func (is *Invitations) OfAccount(t *rows.Txn, r Request, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
@@ -115,7 +119,7 @@ func (is *Invitations) OfAccount(t *rows.Txn, r Request, run string) (_ Invitati
 	return earlier, true, nil
 }
 
-// HasAccount reports whether OfAccount would find an invitation. It only reads.
+// HasAccount reports whether FindByAccount would find an invitation for this label. It writes nothing.
 func (is *Invitations) HasAccount(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found
@@ -130,7 +134,7 @@ func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, 
 	return last, row, found && row.toAPI(last.Hash, is.Now()).Status != statusExpired
 }
 
-// CheckUninvited fails if an open invitation has this folder, one of its parents, or a folder inside it.
+// CheckUninvited returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
 func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
 	for above := range rows.PathsIn(folder + "/") {
 		if err := is.checkEntry(t, folder, above); err != nil {
@@ -150,7 +154,7 @@ func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
 	}
 }
 
-// checkEntry refuses folder if an open invitation has the overlapping folder other.
+// checkEntry returns an error for folder if an open invitation carries other, a path that overlaps with folder.
 func (is *Invitations) checkEntry(t *rows.Txn, folder, other string) error {
 	var hash string
 	if !t.Get(rows.PrefixInvitedFolder+other, &hash) {
@@ -170,7 +174,7 @@ func (is *Invitations) checkEntry(t *rows.Txn, folder, other string) error {
 		`or run "dcann gate invitation cancel %[3]s"`, folder, relation, i.ID, i.Label)
 }
 
-// unindexFolders removes an invitation from the index of folders, whose keys may name its customer.
+// unindexFolders removes an invitation from the folder index, whose keys may identify the customer.
 func unindexFolders(t *rows.Txn, hash string, row InvitationRow) {
 	for _, folder := range row.Folders {
 		var current string

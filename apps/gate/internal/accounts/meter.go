@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MonthRow is what a customer has used in a month, in bytes. Sent and Received count the contents of files and listings. The JSON
-// tags also name the members of its stored CBOR map.
+// MonthRow is a customer's usage in one month, in bytes. Sent and Received include file contents and listings. The JSON tags also
+// name the members of the stored CBOR map.
 type MonthRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
-	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
+	Peak     int64  `json:"peakBytes"`      // the most bytes stored for the customer at one time, including the trash
 	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
 	Received int64  `json:"receivedBytes"`  // from the customer and from companies
 }
 
-// FailClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
+// FailClosed zeroes a row that cannot be decoded, so that a damaged row bills nothing. The damage is logged.
 func (u *MonthRow) FailClosed() { *u = MonthRow{} }
 
-// MonthLayout formats the month of a bill.
+// MonthLayout is the time layout of a billing month.
 const MonthLayout = "2006-01"
 
 // Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
@@ -34,7 +34,7 @@ const MonthLayout = "2006-01"
 type Meter struct {
 	store       rows.Store
 	now         func() time.Time
-	earliestNow func() time.Time // parties.Provider.EarliestNow
+	earliestNow func() time.Time // lookups.Provider.EarliestNow
 
 	saving sync.Mutex // held by Save
 
@@ -44,12 +44,11 @@ type Meter struct {
 
 type traffic struct{ sent, received int64 }
 
-// NewMeter returns a meter that has counted nothing.
 func NewMeter(s rows.Store, now, earliestNow func() time.Time) *Meter {
 	return &Meter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
 }
 
-// Add counts bytes of a customer's traffic, in memory.
+// Add adds to a customer's traffic counters in memory.
 func (m *Meter) Add(holder registry.ID, sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -57,7 +56,7 @@ func (m *Meter) Add(holder registry.ID, sent, received int64) {
 	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
 }
 
-// Save adds the counts to the current month's rows. After a failure, the counts that were certainly not stored are kept for
+// Save adds the in-memory counts to the current month's rows. After a failure, counts that were certainly not stored are kept for
 // the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
 func (m *Meter) Save(ctx context.Context) error {
 	m.saving.Lock()
@@ -103,7 +102,7 @@ func (m *Meter) saveBatch(ctx context.Context, month string, holders []registry.
 // addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock rows.PrefixUsage.
 func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 	a := t.Account(holder)
-	if !a.Customer { // erased meanwhile
+	if !a.Customer { // the customer has been erased meanwhile
 		return
 	}
 
@@ -113,17 +112,18 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 	t.Put(key, MonthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// Pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
-// the month.
+// MonthlyPass returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
+// traffic would have no usage row for the month.
 func (m *Meter) Pass() storewalk.Pass {
 	due := func(ctx context.Context, _ storewalk.Row) (string, error) { return m.NewMonth(ctx) }
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
 }
 
-// NewMonth returns the current month, or "" if its pass has finished, or no proof has confirmed the month yet.
+// DueMonth returns the current month if its MonthlyPass is still due. It returns "" if that pass has finished, or if no registry
+// proof has yet confirmed that the month has begun.
 func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
-	if month != m.earliestNow().UTC().Format(MonthLayout) { // a clock that is ahead would skip the months up to its own
+	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
 		return "", nil
 	}
 
@@ -134,12 +134,12 @@ func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 	return month, nil
 }
 
-// Stages returns the work of the pass for a month.
+// Stages returns the stages of MonthlyPass for the given month.
 func (m *Meter) Stages(month string) []storewalk.Stage {
 	record := storewalk.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
-			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash
 				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but Save then writes the month's row with its peak
 			}
 		}
@@ -151,7 +151,8 @@ func (m *Meter) Stages(month string) []storewalk.Stage {
 	return []storewalk.Stage{record, finish}
 }
 
-// RecordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.
+// RecordPeak records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyPass has
+// already finished.
 func (m *Meter) RecordPeak(ctx context.Context, holder registry.ID) error {
 	if month, err := m.NewMonth(ctx); month == "" {
 		return err

@@ -15,17 +15,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
-// with data in this vault, and a place is the folder of one of the holder's strands.
+// This file defines a customer's profile, and enforces the quota on folders, files and bytes.
 //
-// Deleted and overwritten data stays in the trash for KeepDeleted, so that the holder can undelete it. An account therefore
+// Deleted and overwritten data stays in the trash for TrashRetention, so that the holder can undelete it. An account therefore
 // has two totals: Live without the trash, and Held with it.
 
-// KeepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
+// TrashRetention is how long deleted data stays in the trash. It outlasts the three days that a holder has to recover a stolen
+// passport.
 const KeepDeleted = 4 * 24 * time.Hour
 
-// Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider. The JSON tags also
-// name the members of its stored CBOR map.
+// Profile holds a provider's settings for one customer. The gate shows Label and Plan only to the provider. The JSON tags also
+// name the members of the stored CBOR map.
 type Profile struct {
 	Label string `json:"label,omitzero"` // such as the customer's name or number
 	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
@@ -35,7 +35,7 @@ type Profile struct {
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
-// Check validates what the provider has entered.
+// Check validates the profile's label, plan and quotas.
 func (p Profile) Check() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
@@ -49,20 +49,20 @@ func (p Profile) Check() error {
 	return nil
 }
 
-// CustomerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
-// a gate of an earlier release would drop the fields that it does not know whenever it rewrites that row.
+// CustomerRow holds the provider's data about a customer. These fields are not in rows.Account, because a gate of an earlier
+// release would drop unknown fields whenever it rewrites that row.
 type CustomerRow struct {
 	Profile Profile
-	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
+	Since   int64 // when the customer joined, in Unix microseconds; 0 if an earlier release admitted them
 
 	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
 }
 
-// FailClosed is called if the stored row is damaged. The customer then has the gate's default quota.
+// FailClosed zeroes a row that cannot be decoded, so the customer gets the gate's default quota.
 func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
 
-// Alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
-// alias, so a replay of the old erase does not affect them.
+// Alias returns the hash that identifies this customer in the revocation journal. A customer who joins again gets a new alias, so
+// that replaying their earlier erasure does not affect them.
 func (c CustomerRow) Alias(passport registry.ID) string {
 	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
@@ -73,17 +73,17 @@ func ReadCustomer(t *rows.Txn, passport registry.ID) (c CustomerRow) {
 	return c
 }
 
-// Limits are the limits of a customer whose profile sets no others.
+// Limits holds a customer's maximum number of folders, files and bytes. A Profile can override Files and Bytes.
 type Limits struct{ Places, Files, Bytes int64 }
 
-// Quota has the limits of one customer.
+// Quota holds the effective limits of one customer.
 type Quota struct {
 	Limits
 	holder registry.ID
 	now    time.Time
 }
 
-// QuotaOf returns the limits of a customer: those in the profile, and otherwise l.
+// QuotaOf returns a customer's quota: the defaults in l, overridden by the customer's profile.
 func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	profile := ReadCustomer(t, holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
@@ -91,8 +91,9 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	return Quota{l, holder, now}
 }
 
-// Admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
-// twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
+// CheckGrowth returns an error if adding growth to an account would exceed the quota. Live data must stay within the limit, and
+// live data plus trash within twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will
+// have been purged.
 func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
@@ -131,8 +132,7 @@ func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
-	// An item is purged KeepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
-	// items.
+	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
 	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
@@ -146,7 +146,7 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 		for i := 0; i < len(batch) && over.Positive(); i++ {
 			d := batch[i].Value
 			p := rows.Place{Usage: rows.Usage{Files: 1, Bytes: d.File.Size}}
-			if d.Name == "" { // a whole place
+			if d.Name == "" { // a whole folder
 				t.Get(rows.PrefixPlace+d.Path, &p)
 			}
 			over.Add(-1, p.Usage)
@@ -158,8 +158,8 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
-// AddPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
-// adds heldChange to the holder's Held total. It stores the place and the account.
+// AddFolderUsage adds liveChange to a folder's usage, and to its holder's Live total unless the folder is in the trash. It adds
+// heldChange to the holder's Held total. It stores the folder and the account.
 func AddPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
 	a := t.Account(p.Holder)
 	p.Usage.Add(1, liveChange)

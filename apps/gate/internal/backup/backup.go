@@ -21,8 +21,8 @@ import (
 
 // This file writes a backup of the gate, and defines its format. restore.go reads it.
 //
-// The gate's state is key-value rows. A file is a row that refers to a blob, which has the content. A damage mark is a row
-// that says that a file's blob was found missing or changed.
+// The gate's state is key-value rows. A file is a row that refers to a blob, which holds the content. A damage row records that a
+// file's blob was found missing or changed.
 
 // A backup is the line backupMagic, followed by frames of the kinds below.
 const backupMagic = "dcann-gate-backup\n"
@@ -40,16 +40,16 @@ type Header struct {
 	Time     int64
 	Files    bool  // the backup includes the blobs
 	ReadOnly bool  `cbor:",omitempty"` // the gate was read-only
-	Written  int64 `cbor:",omitempty"` // the last write of customer data, in Unix microseconds; 0 in older backups
+	Written  int64 `cbor:",omitempty"` // time of the last write of customer data, in Unix microseconds; 0 in older backups
 
-	// The journal of the gate that made the backup, and its size then. Older backups have neither. The rows have the sizes
-	// of all journals, but only as of each gate's last heartbeat.
+	// Journal and JournalSize are the ID and size of the revocation journal of the gate that made the backup. Older backups have
+	// neither. The rows also record every journal's size, but only as of each gate's last heartbeat.
 	Journal     string `cbor:",omitempty"`
 	JournalSize int64  `cbor:",omitempty"`
 }
 
-// Write writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to. It keeps a temporary file in
-// the first of tempDirs that takes one; "" is the system's.
+// Write writes a backup: a snapshot of the rows and, if h.Files is set, the blobs that those rows refer to. It creates a
+// temporary file in the first writable directory of tempDirs, where "" means the system's default.
 func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDirs []string) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
@@ -83,7 +83,7 @@ func createTemp(dirs []string) (*os.File, error) {
 	for _, dir := range dirs {
 		file, err := os.CreateTemp(dir, "dcann-gate-backup-")
 		if err == nil {
-			_ = os.Remove(file.Name()) // so that a crash leaves nothing
+			_ = os.Remove(file.Name()) // unlink it now, so that a crash leaves nothing behind
 			return file, nil
 		}
 		failures = append(failures, err)
@@ -97,8 +97,8 @@ type listedFile struct {
 	File rows.File
 }
 
-// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage marks,
-// because backUpBlobs checks each file again.
+// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage rows, because
+// backUpBlobs checks each file again.
 func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
@@ -113,7 +113,8 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
 
-			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
+			// Restore rejects malformed CBOR, so wrap a damaged row in a byte string. It is then restored, and still reads as
+			// damaged.
 			if err := cbor.Wellformed(value); err != nil {
 				s.LogDamaged(key, err)
 				value, _ = cbor.Marshal(value)
@@ -127,8 +128,8 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 	})
 }
 
-// omittedFromBackup reports whether a row stays out of a backup: the row with the gate's secret, the position of the
-// background file check, the used sign-in assertions and, in a backup with files, the damage marks.
+// omittedFromBackup reports whether backups exclude a row. They exclude the row with the gate's secret, the integrity check's
+// progress, the used sign-in assertions and, if withFiles is set, the damage rows.
 func omittedFromBackup(key string, withFiles bool) bool {
 	if key == rows.KeyGate || key == rows.KeyScrub || strings.HasPrefix(key, rows.PrefixAssertion) {
 		return true
@@ -136,8 +137,8 @@ func omittedFromBackup(key string, withFiles bool) bool {
 	return withFiles && strings.HasPrefix(key, rows.PrefixDamage)
 }
 
-// backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
-// blob's last frame. The mark lets a restore keep a better copy that the target store already has.
+// backUpBlobs copies each blob listed in names. For a damaged blob, it copies what remains, and writes a damage row before the
+// blob's last frame. That row lets a restore keep a better copy that the target store already has.
 func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err

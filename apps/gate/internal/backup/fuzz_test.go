@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/boltdb"
 )
 
-// FuzzRestore checks that only the backup as it was written is restored. One store serves all inputs, since a failed
-// restore can be repeated.
+// FuzzRestore checks that Restore rejects every input except the intact backup. All inputs share one store, since a failed
+// restore can be retried.
 func FuzzRestore(f *testing.F) {
 	open := func() *boltdb.Store {
 		db, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))

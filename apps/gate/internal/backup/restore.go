@@ -24,30 +24,30 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames, each with one row of the
-// store or one part of a blob, the content of a file. A damage mark is a row which says that a blob is corrupt or missing.
+// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames, each with one row of the store or
+// one chunk of a blob, the content of a file. A damage row records that a blob is corrupt or missing.
 //
-// A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to
-// its journal, a file outside the store, and the restore replays the journals on top of the backup.
+// A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to its
+// revocation journal, a file outside the store, and the restore replays the journals on top of the backup.
 
-// Result is the result of a restore or a migration.
+// Result summarises a restore or a migration.
 type Result struct {
 	Provider registry.ID `json:"provider"`
-	Time     time.Time   `json:"time"`    // of the backup
-	Files    bool        `json:"files"`   // whether the backup had the content of files
-	Revoked  int         `json:"revoked"` // grants that the journals have ended since the backup
+	Time     time.Time   `json:"time"`    // when the backup was made
+	Files    bool        `json:"files"`   // whether the backup included file contents
+	Revoked  int         `json:"revoked"` // the number of grants that the journal replay ended
 
 	// Replayed is the number of other journal entries that were applied: deletions, removals, blocks, and their reversals.
 	Replayed int `json:"replayed"`
 
-	// Paused is the number of grants that are paused until their holders confirm them, because a journal was missing,
-	// too short, or only a copy. Journals says which.
+	// Paused is the number of grants that are paused until their holders confirm them, because a revocation journal was missing,
+	// too short, or only a copy. The Journals method reports which journal.
 	Paused int `json:"paused"`
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
 	Damaged int `json:"damaged,omitzero"`
 
-	// DamagedRows is the number of damaged accounts and grants. Only a rehearsal counts them.
+	// DamagedRows is the number of damaged account and grant rows. Only a test restore counts them.
 	DamagedRows int `json:"damagedRows,omitzero"`
 
 	// Customers is the number of customers in the backup.
@@ -56,12 +56,13 @@ type Result struct {
 	journals *[]JournalReport // a pointer keeps Result comparable
 }
 
-// Options are the options of Restore.
+// Options configures Restore.
 type Options struct {
 	Journals []io.Reader // see gate.Restore
 	TempDir  string      // as in gate.Config
 
-	// Rehearsal is for scratch stores, on which no gate will start. The restore then reads each file back, and checks it.
+	// IsTestRestore means that the target is a scratch store, on which no gate will start. The restore then reads each file back,
+	// and verifies it.
 	Rehearsal bool
 
 	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
@@ -84,7 +85,7 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	}
 	defer f.Close()
 
-	// The marker file beside the journal has the time of the gate's last write. Finding it needs the journal's id.
+	// The marker file beside the journal records the time of the gate's last write. Reading it needs the journal's ID.
 	const maxHeader = 1 << 10
 	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
@@ -117,7 +118,7 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Result, er
 		return Result{}, err
 	}
 
-	// The replay comes before the blobs, so that the content of an erased file is never written.
+	// Replay the journals before copying the blobs, so that the content of an erased file is never written.
 	if err := r.replay(ctx, journals); err != nil {
 		return Result{}, err
 	}
@@ -143,23 +144,23 @@ type restore struct {
 	store  rows.Store
 	blobs  storage.Blobs
 	result Result
-	format int // of the backup
+	format int // the backup's store format
 
 	tempDir   string
 	rehearsal bool
 	migrating bool
 	lastWrite int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
-	migrated  int64 // the time of the last such write that the backup contains
+	migrated  int64 // the time of the last customer write that the backup contains, in microseconds
 
 	backup *frames.Reader
 
-	backupJournal string           // the id of the journal whose gate made the backup; empty if unknown
-	journalSizes  map[string]int64 // at the time of the backup, by id
+	backupJournal string           // the journal ID of the gate that made the backup; empty if unknown
+	journalSizes  map[string]int64 // each journal's size at the time of the backup, by ID
 
 	digests *digestList       // nil unless the blobs go to a bucket
-	erasing []registry.ID     // the customers whose erase was under way during the backup
-	damaged string            // the blob in the last damage mark that was read
-	changes []func(*rows.Txn) // the batch that is not yet written
+	erasing []registry.ID     // the customers whose erasure was in progress during the backup
+	damaged string            // the blob named by the last damage row that was read
+	changes []func(*rows.Txn) // the pending batch of writes
 }
 
 // change adds a change to the batch, and writes the batch if it is full.
@@ -182,7 +183,7 @@ func (r *restore) flush(ctx context.Context) error {
 	})
 }
 
-// ReadHeader reads the start of a backup.
+// ReadHeader checks a backup's magic line, and decodes its header frame.
 func ReadHeader(backup *frames.Reader) (h Header, _ error) {
 	if !backup.Begins(backupMagic) {
 		return h, errors.New("this is not the backup of a gate")
@@ -228,7 +229,7 @@ func (r *restore) begin(ctx context.Context) error {
 			"restore into a new directory or an empty database")
 	}
 
-	// The read-only gate of a migration may still run.
+	// Check that no gate is using the bucket. In a migration, the old read-only gate may still be running.
 	err = ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
 	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
@@ -249,7 +250,7 @@ func (r *restore) begin(ctx context.Context) error {
 	})
 }
 
-// writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
+// writeGateRow writes the rows.Gate row, and flushes the batch. While that row has Restoring set, no gate starts on the store.
 func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 	storeRow := rows.Gate{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
 		Rehearsal: r.rehearsal, Migrated: r.migrated}
@@ -272,12 +273,11 @@ func (r *restore) copyRows(ctx context.Context) error {
 	}
 }
 
-// copyRow restores one row.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	switch {
 	case strings.HasPrefix(key, rows.PrefixJournalOffset), strings.HasPrefix(key, rows.PrefixReplayed):
 		r.noteJournalSize(key, value)
-		return nil // only this restore's replay says how far each journal is applied
+		return nil // skip the row: the journal replay records new positions
 	case key == rows.KeyGate || cbor.Wellformed(value) != nil:
 		return frames.ErrDamaged
 	case r.isUploadJob(key):
@@ -293,8 +293,9 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.Raw(value)) })
 }
 
-// isUploadJob reports whether a row is the job that cleans up after an upload which was under way during the backup. That
-// upload has probably succeeded, and its blob may be the customer's only copy. Other deletions are due much sooner.
+// isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
+// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. They are recognised by their due
+// time: other blob deletions are due within an hour.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {
@@ -304,7 +305,7 @@ func (r *restore) isUploadJob(key string) bool {
 	return j.Kind == rows.JobDeleteBlob && j.Due > rows.TimeKey(r.result.Time.Add(time.Hour))
 }
 
-// noteRow counts customers and damage, and notes unfinished erases.
+// noteRow counts a row in the result's totals of customers and damage, and collects unfinished erasures.
 func (r *restore) noteRow(key string, value []byte) {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {

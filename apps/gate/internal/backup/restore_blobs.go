@@ -44,7 +44,7 @@ func (r *restore) copyBlobs(ctx context.Context) error {
 	return r.flush(ctx)
 }
 
-// copyBlob restores the blob that begins with the current frame, or the damage mark in that frame.
+// copyBlob restores the blob that begins with the current frame, or the damage row in that frame.
 func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 	key := r.backup.Key
 	value := r.backup.Value
@@ -81,7 +81,8 @@ func (r *restore) checkBlobs(ctx context.Context) error {
 		return err
 	}
 
-	// The backup has marked each file that was really missing. Others were purged while it was made.
+	// Count only changed files. The backup already has a damage row for each file that was really missing, and any other missing
+	// file was purged while the backup was being made.
 	changed := 0
 	err := damages.Each(ctx, func(_ damage.Version, f damage.File) error {
 		if f.Why != string(damage.Missing) {
@@ -108,8 +109,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// reader returns the blob's content. If the store's own copy is to be kept, the reader fails at its end, which makes the
-// store discard the upload.
+// reader returns the blob's content. To keep a copy that the store already has, the reader fails instead of returning io.EOF,
+// which makes the store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		if len(b.backup.Value) == 0 && !b.ended {
@@ -146,7 +147,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	})
 }
 
-// nextPart reads the blob's next frame, and the damage mark that may precede it.
+// nextPart reads the blob's next frame, and the damage row that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
 	err := b.backup.Next()
 	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, rows.PrefixDamage) {
@@ -163,15 +164,15 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 	return nil
 }
 
-// digestList has the digests of a backup's files, in the order of their rows. The backup has the blobs in the same order.
+// digestList holds the digests of a backup's files in row order, which is also the order of the blobs in the backup.
 type digestList struct {
-	lines spool.Spool // blob + " " + digest, all in the first part
+	lines spool.Spool // lines of the form "BLOB DIGEST", all in the spool's part 0
 
 	pull func() (string, bool) // set by the first call of next
 	stop func()
 }
 
-// add adds the digest in a row, if that is the row of a file.
+// add appends the file's digest if the row describes a file, and ignores other rows.
 func (l *digestList) add(key string, value []byte) error {
 	v, ok := damage.DecodeVersion(key, value)
 	if !ok {
@@ -180,7 +181,7 @@ func (l *digestList) add(key string, value []byte) error {
 	return l.lines.Add(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
 }
 
-// next skips to a blob, and returns its digest in hexadecimal, or "" if that is unknown.
+// next advances to the given blob, and returns its digest in hexadecimal, or "" if the digest is unknown.
 func (l *digestList) next(blob string) string {
 	if l.pull == nil {
 		l.pull, l.stop = iter.Pull(l.all)
@@ -194,7 +195,7 @@ func (l *digestList) next(blob string) string {
 }
 
 func (l *digestList) all(yield func(string) bool) {
-	_ = l.lines.Each(0, func(line string) error { // after a failure, no blob is overwritten
+	_ = l.lines.Each(0, func(line string) error { // on error the digests are unknown, so no blob is overwritten
 		if !yield(line) {
 			return rows.ErrStopIteration
 		}

@@ -23,11 +23,11 @@ import (
 type journalInput struct {
 	id    string
 	state JournalState // JournalLive or JournalCopy
-	lines io.Reader    // after the header
+	lines io.Reader    // the entries, after the header line
 	read  *journal.PositionReader
 }
 
-// readHeaders returns the live journals, followed by the copies.
+// readHeaders reads the header line of each journal. It returns the live journals, followed by the copies.
 func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 	for i, f := range slices.Concat(live, copies) {
 		read := journal.NewPositionReader(f)
@@ -60,7 +60,8 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	r.result.Revoked = all.Endings
 	r.result.Replayed = all.Others
 
-	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
+	// A replay normally leaves an unfinished erasure for the gate to complete. Complete it now, so that the customer's files are
+	// not restored from this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
 			if err := erase.Repeat(ctx, r.store, time.Now, passport); err != nil {
@@ -78,15 +79,15 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	})
 }
 
-// recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
-// is a copy.
+// recordReplay stores how far each journal was replayed, that all other writes since the backup are lost, and that the store is a
+// restored copy.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := rollback.ReadHistory(t)
 	if !r.migrating {
 		past.AddLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
 	for _, j := range longestByID(journals) {
-		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
+		delete(past.Waiting, j.id) // this journal's replay is no longer pending
 		t.Put(rows.PrefixReplayed+j.id, j.read.Position())
 	}
 	t.Put(rows.KeyRollbacks, past)
@@ -102,9 +103,8 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing checks that the restore had the whole of each journal that it needed. The missing entries may be
-// revocations and undeletes. So otherwise all live grants are paused until their holders confirm them, and purges of the
-// trash are put off.
+// pauseIfJournalMissing pauses all live grants until their holders confirm them, and postpones trash purges, unless the restore
+// had every needed journal in full. The missing entries could be revocations or undeletes. A migration fails instead.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
 	for _, j := range r.result.Journals() {
@@ -134,7 +134,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 
 	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.Raw) error {
 		var row rows.Grant
-		if strings.Contains(key, "/") { // a row of a grant's accesses
+		if strings.Contains(key, "/") { // an access row, not the grant itself
 			return nil
 		}
 		if rows.DecodeRow(rows.PrefixGrant+key, value, &row) != nil || !row.IsLive() { // a damaged row counts as revoked

@@ -12,29 +12,29 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// This file compares the journals that a restore was given with what the backup knows of them.
+// This file compares the journals that a restore was given with the journal IDs and sizes recorded in the backup.
 
-// JournalState says what a restore had of a journal.
+// JournalState says in what form a revocation journal was available to a restore.
 type JournalState string
 
-// The states of a journal. If a restore has several files of one journal, the longest decides.
+// Journal states. If a restore has several files for one journal, the longest file determines the state.
 const (
 	JournalLive    JournalState = "live"    // the gate's own file
 	JournalCopy    JournalState = "copy"    // a copy, which may lack the last entries
-	JournalShort   JournalState = "short"   // less than the journal had at the backup; it counts as missing
-	JournalMissing JournalState = "missing" // nothing
+	JournalShort   JournalState = "short"   // shorter than at the time of the backup; treated as missing
+	JournalMissing JournalState = "missing" // not given to the restore
 )
 
 // JournalReport describes a journal that a restore needed.
 type JournalReport struct {
 	ID           string       `json:"id"` // as in the journal's first line
 	State        JournalState `json:"state"`
-	Size         int64        `json:"size"`         // of the longest file, in bytes
-	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not know it
+	Size         int64        `json:"size"`         // the size of the longest given file, in bytes
+	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record it
 }
 
-// Journals returns the journals that were in use in the hour before the backup, and the given ones that have begun or grown
-// since. They are sorted by id.
+// Journals reports on the revocation journals that were in use in the hour before the backup, and on the given journals that were
+// created or have grown since. The result is sorted by ID.
 func (r Result) Journals() []JournalReport {
 	if r.journals == nil {
 		return nil
@@ -42,7 +42,8 @@ func (r Result) Journals() []JournalReport {
 	return slices.Clone(*r.journals)
 }
 
-// noteJournalSize notes the size in a backup's row under rows.PrefixJournalOffset or rows.PrefixReplayed. It skips damaged rows.
+// noteJournalSize records the journal size found in a backup row under rows.PrefixJournalOffset or rows.PrefixReplayed. It skips
+// damaged rows.
 func (r *restore) noteJournalSize(key string, value []byte) {
 	if id, ok := strings.CutPrefix(key, rows.PrefixJournalOffset); ok {
 		var offset int64
@@ -53,7 +54,8 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 		return
 	}
 
-	// A journal whose gate has not run since an earlier restore has no offset. The rows of offsets sort before this one.
+	// If a journal's gate has not run since an earlier restore, the journal has no offset row, so use the replayed position.
+	// Offset rows sort first, so they have all been read by now.
 	id := strings.TrimPrefix(key, rows.PrefixReplayed)
 	var replayed journal.Position
 	if r.journalSizes[id] == 0 && rows.DecodeRow(key, value, &replayed) == nil {
@@ -61,7 +63,8 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 	}
 }
 
-// longestByID returns the longest input of each journal, and of equal ones the first. They must have been read to the end.
+// longestByID returns the longest input for each journal ID, and the first one in a tie. All inputs must have been read to the
+// end.
 func longestByID(journals []journalInput) map[string]journalInput {
 	longest := map[string]journalInput{}
 	for _, j := range journals {
@@ -72,7 +75,7 @@ func longestByID(journals []journalInput) map[string]journalInput {
 	return longest
 }
 
-// reportJournals sets Result.Journals.
+// reportJournals builds the reports that Result.Journals returns.
 func (r *restore) reportJournals(ctx context.Context, given map[string]journalInput) error {
 	needed, err := r.neededJournals(ctx, given)
 	if err != nil {
@@ -110,7 +113,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 			needed[id] = true
 		}
 	}
-	if r.backupJournal != "" { // on a full store, its gate runs without heartbeats
+	if r.backupJournal != "" { // always needed: a gate whose store is full writes no heartbeats
 		needed[r.backupJournal] = true
 	}
 

@@ -22,16 +22,16 @@ import (
 
 // This file checks blobs against the size and digest in their rows, and keeps the list of damaged files.
 //
-// A file is a row in the store that refers to a blob, which has the content. A file is either live, in a place (the folder
-// of one strand of a holder's data), or deleted and still in the trash.
+// A file is a row in the store that refers to a blob, which holds the content. A file is either live, in a customer's folder, or
+// deleted and still in the trash.
 
 // File is a file whose content a gate has found missing or changed.
 type File struct {
 	Passport registry.ID `json:"passport"`
-	Path     string      `json:"path"`             // of the place
-	Name     string      `json:"name"`             // of the file
-	Deleted  bool        `json:"deleted,omitzero"` // it is a version in the trash
-	Blob     string      `json:"blob"`             // its name in the directory of files or in the bucket
+	Path     string      `json:"path"`             // the folder's path
+	Name     string      `json:"name"`             // the file's name within the folder
+	Deleted  bool        `json:"deleted,omitzero"` // the file is in the trash
+	Blob     string      `json:"blob"`             // the content's name in the files directory or bucket
 	Why      string      `json:"why"`              // missing, unreadable, size or digest
 	Since    time.Time   `json:"since"`
 }
@@ -51,8 +51,7 @@ func (f Kind) Error() string {
 		WrongSize: "its size has changed", WrongDigest: "its content has changed"}[f]
 }
 
-// asDamage converts an error that concerns a single blob into a Kind. It returns other errors, such as an outage,
-// unchanged.
+// asDamage converts an error that affects only a single blob into a Kind. It returns other errors, such as an outage, unchanged.
 func asDamage(err error) error {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
@@ -63,31 +62,31 @@ func asDamage(err error) error {
 	return err
 }
 
-// Mark is the row that marks a file as damaged. It applies only while the file's row still refers to Blob.
+// Row is the stored row that records a file's damage. It applies only while the file's own row still refers to Blob.
 type Mark struct {
 	Blob  string
 	Why   Kind
 	Since int64
 }
 
-// Version is a live file, or a file in the trash. DecodeVersion sets only File for a live one.
+// FileVersion is a live file, or a file in the trash. For a live file, DecodeFileVersion sets only the File field.
 type Version struct {
-	key string // of its row
+	key string // the key of the file's row
 	rows.TrashItem
 }
 
-// DecodeVersion decodes a row of a live or deleted file. It reports false for any other row.
+// DecodeFileVersion decodes the row of a live or deleted file. It reports false for any other row.
 func DecodeVersion(key string, value []byte) (v Version, ok bool) {
 	v.key = key
 	if strings.HasPrefix(key, rows.PrefixTrash) {
-		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted place has no Name
+		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted folder has no Name
 	}
 
 	if !strings.HasPrefix(key, rows.PrefixFile) {
 		return v, false
 	}
 	if rows.DecodeRow(key, value, &v.File) != nil {
-		v.File.FailClosed() // a file with a damaged row counts as one whose content is missing
+		v.File.FailClosed() // treat a file with a damaged row as missing its content
 	}
 	return v, true
 }
@@ -101,7 +100,7 @@ func readVersion(t *rows.Txn, key, blob string) (v Version, holder registry.ID, 
 		return v, "", false
 	}
 
-	// Find the place that has the file, by trying each prefix of the file's full path. The place's row names the holder.
+	// Find the folder that contains the file, by trying each prefix of the file's full path. The folder's row names the holder.
 	route := strings.TrimPrefix(key, rows.PrefixFile)
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
@@ -122,13 +121,13 @@ type Tracker struct {
 	Blobs storage.Blobs
 	Now   func() time.Time
 	Log   *slog.Logger
-	count atomic.Int64 // damaged files; recount adds the marks that other gates have made
+	count atomic.Int64 // the number of damaged files; Recount adds those that other gates have found
 }
 
 // MaxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
 const MaxPreverifiedSize = 256 << 10
 
-// OpenBlob opens the content of a file. The error may be a Kind.
+// OpenBlob opens the content of a file. If the blob is damaged, the error is a Kind.
 func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser, error) {
 	if storage.CheckName(f.Blob) != nil { // the row is damaged
 		return nil, Missing
@@ -137,8 +136,8 @@ func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser,
 	return content, asDamage(err)
 }
 
-// VerifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
-// returns the content. The error may be a Kind.
+// VerifyForRead runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It returns
+// the content. If the blob is damaged, the error is a Kind.
 func VerifyForRead(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > MaxPreverifiedSize {
 		size, err := content.Seek(0, io.SeekEnd)
@@ -166,10 +165,10 @@ func compareContent(f rows.File, size int64, sum []byte) error {
 	return nil
 }
 
-// CopyBufferSize is the size of the buffer for Tracker.Copy.
+// CopyBufferSize is the size of the buffer for Tracker.CopyBlob.
 const CopyBufferSize = 256 << 10
 
-// Copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a Kind.
+// CopyBlob writes a file's whole blob to w, verifies it, and returns its SHA-256. If the blob is damaged, the error is a Kind.
 func (d *Tracker) Copy(ctx context.Context, w io.Writer, f rows.File, buffer []byte) ([]byte, error) {
 	content, err := d.OpenBlob(ctx, f)
 	if err != nil {
@@ -186,24 +185,24 @@ func (d *Tracker) Copy(ctx context.Context, w io.Writer, f rows.File, buffer []b
 	return hash.Sum(nil), compareContent(f, size, hash.Sum(nil))
 }
 
-// WriterFunc makes an io.Writer of a function.
+// WriterFunc adapts a function to io.Writer.
 type WriterFunc func([]byte) (int, error)
 
 func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
 
-// MarkDamaged marks the file in a row as damaged. It returns false if the file was replaced or removed meanwhile. It only
-// logs a failure of the store, because the damage will be found again.
+// RecordDamage adds the file with the given row key to the list of damaged files. It returns false if the file was replaced or
+// removed meanwhile. Store errors are only logged, because the damage will be found again.
 func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (current bool) {
 	var v Version
-	var oldMark Mark
+	var oldRow Mark
 	err := d.Store.View(ctx, func(t *rows.Txn) error {
 		v, _, current = readVersion(t, key, blob)
-		t.Get(rows.PrefixDamage+key, &oldMark)
+		t.Get(rows.PrefixDamage+key, &oldRow)
 		return nil
 	})
 
-	alreadyMarked := oldMark.Blob == blob && oldMark.Why == why
-	if err == nil && (!current || alreadyMarked) {
+	alreadyRecorded := oldRow.Blob == blob && oldRow.Why == why
+	if err == nil && (!current || alreadyRecorded) {
 		return current
 	}
 
@@ -214,7 +213,7 @@ func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (
 	})
 	if err != nil {
 		d.Log.Error("a damaged file could not be added to the list of damaged files", "blob", blob, "error", err)
-	} else if oldMark.Why == "" {
+	} else if oldRow.Why == "" {
 		d.count.Add(1)
 	}
 	return true
@@ -227,7 +226,7 @@ func (d *Tracker) unmark(ctx context.Context, key string) error {
 	})
 }
 
-// Each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
+// Each calls fn for every damaged file. It deletes the damage rows of files that have since been replaced or removed.
 func (d *Tracker) Each(ctx context.Context, fn func(Version, File) error) error {
 	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Mark) error {
 		var v Version
@@ -262,7 +261,7 @@ func (d *Tracker) Recount(ctx context.Context) error {
 	return err
 }
 
-// Warnings returns the lines for gate.Gate.Checks.
+// Warnings returns a readiness warning for gate.Gate.Checks if any file is damaged.
 func (d *Tracker) Warnings() []string {
 	if n := d.count.Load(); n > 0 {
 		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}

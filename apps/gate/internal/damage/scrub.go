@@ -16,26 +16,26 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// scrubPage is the number of rows in a page, for each worker.
+// rowsPerWorker is how many rows a page of the integrity check contains for each worker.
 const scrubPage = 100
 
-// Scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
-// row, its damage mark. It also adds what earlier releases did not store: the SHA-256 of a file, and the checksum of a row.
+// IntegrityCheck reads the content of all stored files, and records each corrupt or missing file in a damage row. It also
+// backfills what earlier releases did not store: file digests (SHA-256) and row checksums.
 //
-// A pass goes through the rows in the order of their keys, one page at a time. A scrub is not safe for concurrent use.
+// A pass visits the rows in key order, one page at a time. An IntegrityCheck is not safe for concurrent use.
 type Scrub struct {
 	*Tracker
 	pace    scrubPace
-	buffers chan []byte  // one for each idle worker
-	checked atomic.Int64 // files
+	buffers chan []byte  // one copy buffer for each idle worker
+	checked atomic.Int64 // the number of files checked
 }
 
-// NewScrub returns a scrub that runs at full speed.
+// NewIntegrityCheck returns an integrity check that runs without throttling.
 func NewScrub(d *Tracker) *Scrub {
 	return &Scrub{Tracker: d, pace: scrubPace{workers: 1}}
 }
 
-// All makes a complete pass. It continues after a failure, and returns the first one.
+// RunAll checks every file once. It continues after an error, and returns the first error.
 func (s *Scrub) All(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
@@ -48,10 +48,10 @@ func (s *Scrub) All(ctx context.Context) (failure error) {
 	}
 }
 
-// page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
-// row whose check fails, and counts that row as done, so that one file cannot block the scrub.
+// page checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no row was left.
+// It stops at a row whose check fails, and treats that row as done, so that one file cannot block the pass.
 func (s *Scrub) page(ctx context.Context, after string) (string, error) {
-	// The prefixes are in the order of keys.
+	// The prefixes must be listed in key order.
 	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {
 		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
 		// at their start.
@@ -83,7 +83,7 @@ func (s *Scrub) page(ctx context.Context, after string) (string, error) {
 	return "", nil
 }
 
-// checkRows lets the workers check rows until one check fails. It returns the key of the last row whose check has begun.
+// checkRows checks rows in parallel until one check fails. It returns the key of the last row whose check was started.
 func (s *Scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
 	if cap(s.buffers) != s.pace.workers {
 		s.buffers = make(chan []byte, s.pace.workers)
@@ -122,14 +122,14 @@ func (s *Scrub) checkRow(ctx context.Context, key string, value, buffer []byte) 
 	if id, ok := strings.CutPrefix(key, rows.PrefixAccount); ok {
 		return addChecksum(ctx, s, key, value, func(*rows.Account) registry.ID { return registry.ID(id) })
 	}
-	if name, ok := strings.CutPrefix(key, rows.PrefixGrant); ok && !strings.Contains(name, "/") { // a slash marks a row of accesses
+	if name, ok := strings.CutPrefix(key, rows.PrefixGrant); ok && !strings.Contains(name, "/") { // keys with a slash are access rows
 		return addChecksum(ctx, s, key, value, func(row *rows.Grant) registry.ID { return row.Content.Iss })
 	}
 	return nil
 }
 
-// addChecksum rewrites a row that has no checksum. It logs a damaged row, and leaves it unchanged. lock returns the name of
-// the row's lock.
+// addChecksum rewrites a row that has no checksum, which adds one. It logs a damaged row, and leaves it unchanged. lock returns
+// the name of the lock that guards the row.
 func addChecksum[V any](ctx context.Context, s *Scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {
@@ -151,7 +151,7 @@ func addChecksum[V any](ctx context.Context, s *Scrub, key string, value []byte,
 	return cmp.Or(err, pauseErr)
 }
 
-// checkFile reads a file, and updates its damage mark and its digest.
+// checkFile reads a file, adds or removes its damage row, and stores its digest if that is missing.
 func (s *Scrub) checkFile(ctx context.Context, v Version, buffer []byte) error {
 	if s.Blobs == nil { // the gate has switched to an upstream
 		return nil
@@ -177,7 +177,7 @@ func (s *Scrub) checkFile(ctx context.Context, v Version, buffer []byte) error {
 		}
 	}
 
-	// The file is intact, so remove its damage mark if it has one.
+	// The file is intact, so remove its damage row if it has one.
 	if marked, err := s.Store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
 		return err
 	}
@@ -210,7 +210,7 @@ func (s *Scrub) addDigest(ctx context.Context, v Version, sum []byte) error {
 	})
 }
 
-// pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
+// pause sleeps for d, the pause at the slowest pace, scaled by the current pace. It returns ctx's error.
 func (s *Scrub) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
 		timeutil.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))

@@ -12,27 +12,28 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// This file decides when the background scrub runs, and how fast.
+// This file decides when the background integrity check runs, and how fast.
 
 const (
-	ScrubDelay   = 10 * time.Second // after the gate's start
+	ScrubDelay   = 10 * time.Second // between the gate's start and the first check
 	scrubRecheck = time.Hour        // between two checks of a damaged file, which the provider may have repaired
 
-	// The slowest pace. A vault that would take over a quarter of gate.Config.ScrubEvery at this pace is read faster.
-	scrubPause = 10 * time.Millisecond // for each file, and for each row that gets its checksum
+	// These set the slowest pace. If a pass at this pace would take over a quarter of gate.Config.ScrubEvery, the check runs
+	// faster.
+	scrubPause = 10 * time.Millisecond // the pause for each file, and for each row that gets a checksum
 	scrubRate  = 16 << 20              // bytes per second
 
 	maxScrubWorkers = 64
 )
 
-// scrubPace says how fast a scrub reads.
+// checkPace sets the speed of an integrity check.
 type scrubPace struct {
-	workers int     // files that are read at once
-	pauses  float64 // the factor for each worker's pauses; 0 for full speed
+	workers int     // the number of files read concurrently
+	pauses  float64 // the multiplier for each worker's pauses; 0 for full speed
 }
 
-// paceFor returns the pace for a vault of this size. The pauses take up to a quarter of the period, and leave the rest for
-// the reading itself.
+// paceFor returns the pace for a vault of this size. Pauses take at most a quarter of the period, which leaves the rest for
+// reading.
 func paceFor(size rows.Usage, period time.Duration) scrubPace {
 	slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
 	speedup := max(1, slowest/(period.Seconds()/4))
@@ -40,23 +41,25 @@ func paceFor(size rows.Usage, period time.Duration) scrubPace {
 	return scrubPace{workers: int(workers), pauses: workers / speedup}
 }
 
-// BackgroundScrub is the paced scrub. It saves its position after each page, so that it survives a restart.
+// BackgroundIntegrityCheck is the throttled, periodic integrity check. It saves its position after each page, so that it can
+// resume after a restart.
 type BackgroundScrub struct {
 	*Scrub
 	period    time.Duration // gate.Config.ScrubEvery
-	journal   string        // the id of this gate's journal
+	journal   string        // the ID of this gate's revocation journal, which identifies it in the lease
 	rechecked time.Time     // when the damaged files were last checked
 }
 
-// NewBackgroundScrub returns a scrub that reads all files once in each period. journal is the id of the gate's journal.
+// NewBackgroundIntegrityCheck returns a check that reads all files once per period. journal is the ID of the gate's revocation
+// journal.
 func NewBackgroundScrub(d *Tracker, period time.Duration, journal string) *BackgroundScrub {
 	s := &BackgroundScrub{Scrub: NewScrub(d), period: period, journal: journal, rechecked: d.Now()}
 	s.pace = paceFor(rows.Usage{}, period)
 	return s
 }
 
-// Resume continues the pass from its saved position, or begins one if that is due. It returns when the pass ends or a check
-// fails.
+// Resume continues the current pass from its saved position, or starts a new pass if one is due. It returns when the pass ends or
+// a check fails.
 func (s *BackgroundScrub) Resume(ctx context.Context) error {
 	for {
 		if err := s.recheckDamaged(ctx); err != nil {
@@ -67,7 +70,7 @@ func (s *BackgroundScrub) Resume(ctx context.Context) error {
 		if _, err := s.Store.Read(ctx, rows.KeyScrub, &row); err != nil || !s.mayRun(row) {
 			return err
 		}
-		if row.After == "" || row.Began == 0 { // a new pass, or one that an earlier release has begun
+		if row.After == "" || row.Began == 0 { // a new pass, or one started by an earlier release
 			size, err := s.measure(ctx)
 			if err != nil {
 				return err
@@ -91,7 +94,8 @@ func (s *BackgroundScrub) recheckDamaged(ctx context.Context) error {
 	return s.Each(ctx, func(v Version, _ File) error { return s.checkFile(ctx, v, buffer) })
 }
 
-// mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.
+// mayRun reports whether a new pass is due, or a pass is in progress and not leased by another gate. If the last pass has a start
+// time in the future, a new pass is due.
 func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
 	if row.After != "" {
 		return !row.Lease.Excludes(s.journal, s.Now())
@@ -100,7 +104,7 @@ func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
 	return age >= s.period || age < -rows.LeaseLife
 }
 
-// measure adds up the files of all customers.
+// measure returns the total storage usage of all customers.
 func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
 	addUp := storewalk.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
@@ -133,7 +137,7 @@ func (s *BackgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
 	}
 	err := s.Store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
 		var current rows.Scrub
-		if t.Get(rows.KeyScrub, &current) && !s.mayRun(current) { // another gate was faster
+		if t.Get(rows.KeyScrub, &current) && !s.mayRun(current) { // another gate took the lease first
 			return nil
 		}
 

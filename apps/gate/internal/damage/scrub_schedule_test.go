@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// However large the vault is, the scrub's pauses add up to at most a quarter of the time between two scrubs.
+// However large the vault is, the integrity check's pauses add up to at most a quarter of the time between two checks.
 func TestScrubPausesFitThePeriod(t *testing.T) {
 	const week = 7 * 24 * time.Hour
 	for _, size := range []rows.Usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {

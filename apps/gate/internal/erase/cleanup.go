@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Cleanup removes what only a search can find of erased customers. Each of its two passes serves all erasures that
-// were waiting when it began:
+// Cleanup removes the residual data of erased customers that only a full scan can find. It has two passes, and each handles all
+// erasures that were queued when it began:
 //
 //   - in the store: invitations, leftover jobs, and the free pages of the store's file;
 //   - in the file storage: orphans.
@@ -32,13 +32,13 @@ type Cleanup struct {
 	Log      *slog.Logger
 }
 
-// cleanupRest is the pause after a pass through a large store, in which further erasures gather.
+// cleanupRest is the pause after a pass through a large store, which lets further erasures accumulate into one batch.
 const cleanupRest = time.Hour
 
-// erasureBatch has the waiting erasures that one run serves, by the keys of their rows.
+// erasureBatch holds the queued erasures that one run of a pass handles, by row key.
 type erasureBatch map[string]Waiting
 
-// cleanupStage is a stage that works for a batch.
+// cleanupStage is a storewalk.Stage that also receives the batch of erasures.
 type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error
 
 func (c *Cleanup) stagesOf(queue string) []cleanupStage {
@@ -48,14 +48,15 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
-// Passes returns the searches of the store and of the file storage.
+// Passes returns the two cleanup passes: one scans the store, and the other scans the file storage.
 func (c *Cleanup) Passes() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.Hold = c.Deleter.Hold
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
+// pass returns the cleanup pass for the queue with this key prefix. Each run has a random goal, and first tags the queued
+// erasures with that goal to fix its batch.
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
@@ -82,7 +83,7 @@ func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
 	return &other
 }
 
-// Finish serves all erasures in a queue now, at full speed.
+// Finish handles all erasures in a queue immediately, without throttling.
 func (c *Cleanup) Finish(ctx context.Context, queue string) error {
 	batch, err := c.load(ctx, queue, "")
 	if err != nil {
@@ -91,7 +92,7 @@ func (c *Cleanup) Finish(ctx context.Context, queue string) error {
 	return storewalk.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
-// bind returns the stages of a queue for the batch that load returns.
+// bind returns the stages for a queue, each bound to the batch that load returns.
 func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
 		stages = append(stages, func(ctx context.Context, after string, step storewalk.StepFunc) error {
@@ -143,7 +144,7 @@ func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ s
 	return nil
 }
 
-// times returns when each customer was last erased, by alias.
+// times maps each customer's alias to the time of their latest erasure.
 func (b erasureBatch) times() map[string]int64 {
 	times := map[string]int64{}
 	for _, w := range b {
@@ -152,7 +153,7 @@ func (b erasureBatch) times() map[string]int64 {
 	return times
 }
 
-// dropInvitations removes the invitations that the customers had redeemed.
+// dropInvitations removes the invitations that the erased customers had redeemed.
 func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
@@ -178,7 +179,7 @@ func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after
 	return storewalk.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
-// dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
+// dropJobs removes the jobs that name an erased customer or their folders. It keeps the jobs of a customer who has joined again.
 func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
@@ -199,7 +200,7 @@ func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string
 	return storewalk.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
-// isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
+// isLeftOver reports whether a job has nothing left to do, and may identify an erased customer.
 func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	switch j.Kind {
 	case rows.JobPurge:

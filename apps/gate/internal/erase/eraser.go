@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Eraser has the steps of an erase, and finishes an erase that has failed. gate.Customers takes the steps in their order.
+// Eraser implements the steps of erasing a customer, and resumes erasures that failed. gate.Customers calls the steps in order.
 type Eraser struct {
 	Store    rows.Store
 	Parties  *lookups.Resolver
@@ -31,10 +31,11 @@ type Eraser struct {
 	Now      func() time.Time
 }
 
-// Erase blocks a customer, ends her grants, and removes her rows and her folders at an upstream. It leaves jobs that delete
-// her blobs, and queues the search for her remains. known is false if the store has no such customer.
+// Erase blocks a customer, ends their grants, and removes their rows and upstream folders. It schedules jobs that delete their
+// blobs, and queues the scan for residual data. known is false if the store has no such customer.
 //
-// After grants.ErrUndecided, her files are deleted. Her grants and empty places stay until a job can prove her passport.
+// If the error is grants.ErrUndecided, the files are deleted, but the grants and the empty folders remain until a job can verify
+// the passport with its registry.
 func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	err := er.MarkErasing(ctx, passport)
 	if errors.Is(err, vault.NotFound) {
@@ -56,7 +57,7 @@ func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, 
 	return true, cmp.Or(err, ending)
 }
 
-// MarkErasing blocks a customer, and writes her erase to the journal.
+// MarkErasing blocks a customer, and records the erasure in the revocation journal.
 func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 	return accounts.UpdateCustomer(ctx, er.Store, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
@@ -65,13 +66,13 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 
 		now := er.Now()
 
-		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
-		// again.
+		// The journal may contain a block of this passport. Record an unblock, or a replay would block the customer after they
+		// join again.
 		if a.BlockAct != 0 {
 			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
 		}
 
-		// This alias changes if she joins again, so a replay of the entry does not erase her new data.
+		// The alias changes if the customer joins again, so replaying this entry does not erase their new data.
 		alias := accounts.ReadCustomer(t, passport).Alias(passport)
 		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
 
@@ -81,7 +82,7 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		a.BlockAct = counter
 		t.PutAccount(passport, a)
 
-		// This job resumes the erase after a failure. A clock that is ahead must not put it off.
+		// This job resumes the erasure after a failure. EarliestNow keeps a fast local clock from postponing it.
 		t.Schedule(er.Provider.EarliestNow().Add(10*time.Minute), rows.JobErase, string(passport))
 		return nil
 	})
@@ -90,10 +91,10 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 // removeData ends the grants and removes the data of a customer who is marked as erasing. For any other passport it does nothing.
 func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
 	var a rows.Account
-	var ownPlaces []rows.Place
+	var ownFolders []rows.Place
 	err := er.Store.View(ctx, func(t *rows.Txn) error {
 		a = t.Account(passport)
-		ownPlaces = append(t.PlacesOf(passport), t.RemainsAsPlaces(passport)...)
+		ownFolders = append(t.PlacesOf(passport), t.RemainsAsPlaces(passport)...)
 		return nil
 	})
 	if err != nil || !a.Erasing {
@@ -106,7 +107,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 		return ending
 	}
 
-	for _, p := range ownPlaces {
+	for _, p := range ownFolders {
 		if err := er.deleteFolder(ctx, deleter, p); err != nil {
 			return err
 		}
@@ -125,8 +126,9 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	return er.Parties.Forget(passport)
 }
 
-// EraseUnknown is Erase for a passport that the store does not know, as after a rollback. It deletes the passport's reserved
-// folders, and queues the deletion of its orphans. With search, it first looks for orphans, and queues nothing if there is none.
+// EraseUnknown erases a passport that is not a customer in the store, as after a rollback. It deletes the passport's reserved
+// folders, and queues the deletion of its orphans. If search is set, it first scans for orphans, and queues nothing if there are
+// none.
 func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
 	found, err := er.deleteReservedFolders(ctx, er.Deleter.OnRequest(), passport)
 	if err != nil {
@@ -151,8 +153,9 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	})
 }
 
-// Hold returns why the files of an erased customer cannot be deleted now, or nil. Blobs are deleted by jobs, which a copy of
-// the gate holds back. At an upstream, the provider's request deletes directly.
+// CheckDeletionAllowed returns the reason why an erased customer's files cannot be deleted now, or nil. Blobs are deleted by
+// jobs, which a gate suspends while it may be running on a copy of its database. Upstream files are deleted directly by the
+// provider's request.
 func (er *Eraser) Hold(ctx context.Context) error { return er.Deleter.OnRequest().Hold(ctx) }
 
 // CleanFiles deletes the orphans of all erased customers now.
@@ -160,12 +163,12 @@ func (er *Eraser) CleanFiles(ctx context.Context) error {
 	return er.Cleanup.with(er.Deleter.OnRequest()).Finish(ctx, rows.PrefixErasedFiles)
 }
 
-// CleanRows removes the remains of all erased customers from the store now.
+// CleanRows removes the residual data of all erased customers from the store now.
 func (er *Eraser) CleanRows(ctx context.Context) error {
 	return er.Cleanup.Finish(ctx, rows.PrefixErasedRows)
 }
 
-// Resume is the job that finishes an erase after a failure, or after grants.ErrUndecided.
+// Resume finishes an erasure that failed or returned grants.ErrUndecided. It is the handler for rows.JobErase.
 func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
 	return er.removeData(ctx, er.Deleter, passport)
 }

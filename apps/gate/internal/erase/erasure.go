@@ -14,31 +14,31 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file removes an erased customer's rows from the store. gate.Customers.Erase uses it, and so does a replay of the journal
-// (the file of revocations and deletions that is applied again after the store has lost commits).
+// This file removes an erased customer's rows from the store. gate.Customers.Erase uses it, and so does a replay of the
+// revocation journal.
 //
-// Only rows are removed here. For the contents of the customer's files, the erasure schedules jobs: rows that make the gate do
-// the work later, in the background.
+// Only rows are removed here. The contents of the customer's files are deleted later, by background jobs that the erasure
+// schedules.
 
 // keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
 // passport, and the last one tells the company that the grant has ended.
 const keepEndings = 30 * 24 * time.Hour
 
-// erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
+// erasure removes all rows that belong to one customer. It uses only the store, and can be retried after a failure.
 type erasure struct {
 	store  rows.Store
 	trash  *trash.Bin
 	now    func() time.Time
 	holder registry.ID
 
-	// replayed is true if the erase comes from the journal. The customer may have joined again since, and the files of
-	// that later period must stay.
+	// replayed is true if the erasure is replayed from the revocation journal. The customer may have joined again since, and
+	// their newer files must be kept.
 	replayed bool
 }
 
-// Repeat removes the rows of a customer whose erase is known from a journal or a backup. If the journal has
-// left a grant of hers live, the erase was still waiting for a proof of her passport. Repeat then removes only her files,
-// and leaves the rest to a job.
+// Replay removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If one of the customer's
+// grants is still live after the journal replay, the original erasure was waiting to verify the passport. Replay then removes
+// only the files, and leaves the rest to a job.
 func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLive(ctx, s, passport, now())
@@ -61,19 +61,19 @@ func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport re
 	})
 }
 
-// Waiting is an erased customer whose remains Cleanup must still search for.
+// QueuedErasure is the row of an erased customer whose residual data Cleanup has yet to scan for.
 type Waiting struct {
-	Customer, Period string // as in files.Origin; Period is empty if the store did not know her
+	Customer, Period string // as in files.Origin; Period is empty if the store had no such customer
 	Replayed         bool
 	Time             int64
-	Restored         int64  // rows.Gate.Restored at that time
-	Run              string // the goal of the run that serves it
+	Restored         int64  // the value of rows.Gate.Restored when the erasure was queued
+	Run              string // the goal of the cleanup run that handles this erasure
 }
 
-// FailClosed leaves an erasure that matches nobody.
+// FailClosed zeroes a row that cannot be decoded, so that it matches no customer.
 func (w *Waiting) FailClosed() { *w = Waiting{} }
 
-// Queue adds an erasure to the queue with this prefix.
+// Enqueue adds an erasure to the cleanup queue with the given key prefix.
 func Queue(t *rows.Txn, queue string, w Waiting, now time.Time) {
 	var storeRow rows.Gate
 	t.Get(rows.KeyGate, &storeRow)
@@ -94,7 +94,8 @@ func (e erasure) run(ctx context.Context) error {
 	}
 }
 
-// dropFiles removes the customer's files and their deleted versions. It keeps her places, whose strands decide about her grants.
+// dropFiles removes the customer's files and their deleted versions. It keeps the folders, whose strands are still needed to
+// decide how the grants end.
 func (e erasure) dropFiles(ctx context.Context) error {
 	for done := false; !done; {
 		if err := e.update(ctx, func(t *rows.Txn) { done = e.dropFilesBatch(t) }); err != nil {
@@ -117,7 +118,7 @@ func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
 func (e erasure) dropTrashBatch(t *rows.Txn) bool {
 	prefix := rows.PrefixTrash + string(e.holder) + "/"
 	for _, d := range rows.Scan[rows.TrashItem](t, prefix, "", rows.PageSize) {
-		if d.Value.File.Blob != "" { // otherwise it is a place
+		if d.Value.File.Blob != "" { // otherwise the item is a whole folder
 			e.trash.DropFile(t, e.holder, d.Value.File)
 		}
 	}
@@ -128,8 +129,8 @@ func (e erasure) update(ctx context.Context, fn func(*rows.Txn)) error {
 	return e.store.Update(ctx, e.holder, func(t *rows.Txn) error { fn(t); return nil })
 }
 
-// dropBatch removes one batch of the customer's rows: first grants, then places (the customer's folders), then the trash and
-// the lists. It reports whether it found any.
+// dropBatch removes one batch of the customer's rows: first grants, then folders, then the trash, the folder index and the
+// receipts. It reports whether it found any.
 func (e erasure) dropBatch(t *rows.Txn) bool {
 	holderKey := string(e.holder) + "/"
 	if batch := rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+holderKey, "", rows.PageSize); len(batch) > 0 {
@@ -139,10 +140,10 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 		return true
 	}
 
-	if ownPlaces := t.PlacesOf(e.holder); len(ownPlaces) > 0 {
-		p := ownPlaces[0]
+	if ownFolders := t.PlacesOf(e.holder); len(ownFolders) > 0 {
+		p := ownFolders[0]
 
-		// First delete the marks on the place's damaged files, and the place itself once none is left.
+		// Delete the damage rows of the folder's files first, and the folder itself once none is left.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
 			e.trash.DropPlace(t, p)
 		}
@@ -159,8 +160,8 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 	return t.DeleteBatch(rows.PrefixReceipt + holderKey)
 }
 
-// isGrantee reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
-// company a place by mistake, and then erase that customer. The company's receipts must survive this.
+// isCompany reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
+// company a folder by mistake, and then erase that customer. The company's receipts must survive this.
 func isGrantee(t *rows.Txn, id registry.ID) bool {
 	var text string
 	var row rows.Grant
@@ -173,8 +174,9 @@ func isGrantee(t *rows.Txn, id registry.ID) bool {
 	return err == nil && t.Get(rows.PrefixGrant+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
 
-// stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and how it ended.
-// They tell the grantee that the grant has ended, and prevent a second deposit. grants/retention.go removes the row later.
+// stripGrant ends a grant, and keeps only the fields that identify no passport: the company, the expiry and how the grant ended.
+// The stripped row tells the company that the grant has ended, and prevents a second deposit. grants/retention.go removes the row
+// later.
 func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	var row rows.Grant
 	var signed rows.GrantTexts
@@ -199,7 +201,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	t.Delete(rows.PrefixHolderGrant + string(e.holder) + "/" + key)
 }
 
-// dropAccount deletes the account and its usage, and queues the searches for the customer's remains.
+// dropAccount deletes the account and its usage, and queues the scans for the customer's residual data.
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
@@ -209,11 +211,11 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
 
 	for _, remains := range t.RemainsOf(e.holder) {
-		if remains.Value == rows.LeftByMove { // the folder is deleted, or its claim takes over
+		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
 			t.ForgetRemains(e.holder, remains.Key)
 		}
 	}
-	if e.replayed { // the original erase may not have got to a folder. If it has, the journal releases the claim
+	if e.replayed { // the original erasure may have missed a folder; if not, the journal releases the claim
 		for _, c := range t.ClaimsOf(e.holder) {
 			c.Reserved = true
 			t.PutClaim(c)
@@ -232,9 +234,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	rewindScrub(t, rows.PrefixTrash+holderKey)
 }
 
-// rewindScrub resets the saved position of the scrub, the background check of all files, if the position has this prefix.
-// The position is a row's key, and so could identify the erased customer. The scrub restarts at the first row of the same
-// type.
+// rewindIntegrityCheck resets the saved position of the integrity check if the position has this prefix. The position is a row
+// key, and so could identify the erased customer. The check restarts at the first row of the same type.
 func rewindScrub(t *rows.Txn, prefix string) {
 	if at := (rows.Scrub{}); t.Get(rows.KeyScrub, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2] // the row type, such as "f/"

@@ -23,7 +23,7 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 		var inUse bool
 		err := er.Store.Update(ctx, passport, func(t *rows.Txn) error {
 			inUse = t.FolderInUse(folder)
-			if inUse && !t.Account(passport).Erasing { // a gate of 0.21.0 has assigned it to somebody else
+			if inUse && !t.Account(passport).Erasing { // a 0.21.0 gate has assigned the folder to another customer
 				journal.ReleaseFolder(t, passport, folder, er.Now())
 			}
 			return nil
@@ -38,8 +38,8 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 	return len(folders) > 0, nil
 }
 
-// deleteFolder deletes the folder of a place. If the folder may be somebody else's, it reserves the folder instead, and
-// UpstreamFolders.Remains asks the provider to decide.
+// deleteFolder deletes p's folder at the upstream. If the folder may belong to another customer, it reserves the folder instead,
+// and UpstreamFolders.CheckErased then asks the provider to decide.
 func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Place) error {
 	if !deleter.AtUpstream() {
 		return nil

@@ -10,16 +10,17 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
-// This file has the stages of Cleanup that search the file storage.
+// This file holds the stages of Cleanup that scan the file storage.
 
-// origins returns the origins of the names that a batch erases.
+// origins returns a set that matches the blob and folder names generated for the customers in batch.
 func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
 	var storeRow rows.Gate
 	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
 
 	set := files.NewOriginSet(c.Provider)
 	for _, w := range batch {
-		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
+		// After lost writes, the store may not know that the customer has joined again. Their newer files then look like orphans,
+		// but must be kept.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.AtUpstream(): // a replay never contacts an upstream
@@ -35,7 +36,7 @@ func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.Origin
 	return set, err
 }
 
-// findOrphans lists the file storage, and notes the names that may be an erased customer's.
+// findOrphans lists the file storage, and stores each name that may belong to an erased customer under rows.PrefixSuspect.
 func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased, err := c.origins(ctx, batch)
 	if err != nil || erased.Empty() {
@@ -57,7 +58,8 @@ func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after str
 	return err
 }
 
-// deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
+// deleteOrphans deletes the candidates from findOrphans that no row refers to. That check is needed because another customer's
+// name can match by chance.
 func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
@@ -74,7 +76,7 @@ func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _
 		return err
 	}
 
-	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
+	// The scan may have outlasted this gate's lease. Finish anyway, or two gates could keep restarting the scan in turn.
 	for _, orphan := range orphans {
 		if err := c.Deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
 			return err

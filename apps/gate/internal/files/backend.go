@@ -16,31 +16,31 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Backend stores the files of all places (the folders of the holders' strands). There are two implementations: the
-// gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
+// Backend stores the files of all customers' folders. There are two implementations: the gate's own blobs (backend_blob.go), and
+// an upstream server (backend_upstream.go).
 //
-// The caller has authorised the request. Read and Write take a ResponseWriter, because http.ServeContent and the proxy
-// stream to one. A target is a file or a folder within a place.
+// The caller has authorised the request. Read and Write take a ResponseWriter, because http.ServeContent and the proxy stream to
+// one. A target is a file or a subfolder within a customer's folder.
 type Backend interface {
-	// Read answers a GET or HEAD.
+	// Read serves a GET or HEAD request.
 	Read(w http.ResponseWriter, r *http.Request, at rows.Target) error
 	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, at rows.Target, q listQuery) (vault.Listing, error)
 	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
 	// that ignores case. For a target that does not exist, either result is allowed.
 	hasExactName(ctx context.Context, at rows.Target) (bool, error)
-	// Write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
+	// Write serves a holder's PUT or DELETE of a file. body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
-	// add stores a new file, and keeps it only if its completion succeeds.
+	// add stores a new file, and keeps it only if done.commit succeeds.
 	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at rows.Target) error
-	// ClearPlace is called after a place was deleted, unless a move has ended it. It returns ErrMayRemain if it cannot tell
-	// whether the files are gone.
+	// ClearFolder disposes of a folder's files after the folder was deleted, other than by a move. It returns ErrMayRemain if it
+	// cannot confirm that the files are gone.
 	ClearPlace(ctx context.Context, p rows.Place) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.Target) (bool, error)
-	// isEmpty reports whether a place has no files.
+	// isEmpty reports whether a customer's folder has no files.
 	isEmpty(ctx context.Context, p rows.Place) (bool, error)
 }
 
@@ -75,7 +75,7 @@ func parseListQuery(r *http.Request) (q listQuery, err error) {
 	return q, err
 }
 
-// answerListing answers a request for a folder with the gate's own listing.
+// serveListing responds to a request for a folder with a listing in the gate's own format.
 func answerListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
 	q, err := parseListQuery(r)
 	if err != nil {
@@ -111,15 +111,15 @@ func ErrorForStatus(status int) error {
 		reason = cmp.Or(reason, vault.Invalid)
 	}
 
-	// A 401 is about the gate's own credentials for the backend, so the client must not take it for a bad token.
+	// A 401 means that the backend rejected the gate's credentials. Do not pass it on, or the client would blame its own token.
 	if reason == "" || reason == vault.Unauthorised {
 		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
 	}
 	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
 }
 
-// completion is the caller's part in Backend.add.
+// completion holds the callbacks with which the caller of Backend.add finishes an upload.
 type completion struct {
 	prepare func()                // runs when the whole content has arrived, outside any transaction
-	commit  func(*rows.Txn) error // then runs in a transaction under the holder's lock
+	commit  func(*rows.Txn) error // runs after prepare, in a transaction under the holder's lock
 }

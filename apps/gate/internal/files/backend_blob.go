@@ -23,9 +23,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file stores customers' files as blobs, in a directory or a bucket. Each file lies in a place, the folder of one
-// strand of a holder's data; a target names a file or folder in a place. A deleted or overwritten version stays in the trash
-// for some days, and still counts against the holder's quota.
+// This file stores customers' files as blobs, in a directory or a bucket. A deleted or overwritten version stays in the trash for
+// some days, and still counts against the holder's quota.
 
 // BlobBackend is the Backend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
 // immutable and has a random name (see origin.go), so no customer's file name ever reaches a disk or a bucket.
@@ -41,7 +40,7 @@ type BlobBackend struct {
 
 func etagOf(f rows.File) string { return `"` + f.Blob + `"` }
 
-// listedTime returns the time that listings show: the one that the holder gave, or else the time of the upload.
+// listedTime returns the modification time that listings show: the time that the holder supplied, or else the upload time.
 func listedTime(f rows.File) time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
 
 // givenTime returns the modification time that a request sets for its file, or nil.
@@ -90,8 +89,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Targe
 
 // Serve sends a file. If the error is a damage.Kind, it has not written to w.
 func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
-	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
-	// all files, leaves on a damaged file.
+	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxPreverifiedSize {
 		var m damage.Mark
 		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
@@ -138,7 +136,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 	}
 
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
-		anyMarked := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
+		anyDamaged := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
 		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
@@ -155,7 +153,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damage.Mark{}); anyMarked && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+				} else if m := (damage.Mark{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
 					item.Damaged = m.Blob == e.Value.Blob
 				}
 
@@ -227,12 +225,12 @@ func changedSinceRead(h http.Header, old *rows.File) bool {
 // proxySuffix matches what a compressing proxy, such as Apache, appends to an ETag.
 var proxySuffix = regexp.MustCompile(`-(gzip|br|deflate|zstd)"$`)
 
-// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags. A client returns the ETag
-// that it got, so a listed one may lack its quotes, as from some upstreams, or have a proxy's suffix.
+// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags. Clients echo the ETag that
+// they received, so it also accepts ETags without quotes, as some upstreams send them, and ETags with a proxy's suffix.
 func listsTag(h http.Header, name string, tags ...string) bool {
 	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
 		tag = strings.TrimSpace(tag)
-		if tag == "" { // in quotes, it would match a file without an ETag
+		if tag == "" { // once quoted, an empty tag would match a file without an ETag
 			continue
 		}
 		for _, spelling := range []string{tag, `"` + tag + `"`, proxySuffix.ReplaceAllString(tag, `"`)} {
@@ -259,7 +257,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
 	began := s.Now()
 
-	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
+	// Before the upload: validate the request, name the blob, and limit the body to the space left in the quota.
 	var cleanupJob string
 	var errOverQuota error
 	err := s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
@@ -307,17 +305,17 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		return nil
 	})
 
-	// After a refusal no row refers to the blob. After any other error the row may have been committed, so the blob is left
-	// to the cleanup job.
+	// If the write was rejected, no row refers to the blob, so delete it now. After any other error the row may have been
+	// committed, so leave the blob to the cleanup job.
 	if _, refused := errors.AsType[*grant.Error](err); refused {
 		_ = s.Blobs.Delete(ctx, f.Blob)
 	}
 	return f, err
 }
 
-// explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
-// new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
-// that the quota could allow.
+// explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the new
+// error says when that space will be free. Since the upload's size is unknown, it assumes the largest size that the quota could
+// allow.
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
@@ -332,12 +330,12 @@ func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *upl
 func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {
-		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size}) // subtracts
+		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 	return a, accounts.QuotaOf(t, s.Limits, at.Holder, s.Now())
 }
 
-// admit checks that f may become the file at a target. It returns the largest size that the quota allows.
+// admit checks that f may be stored at the target. It returns the largest size that the quota allows.
 func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
 	if err := t.Writable(at); err != nil {
 		return 0, err
@@ -351,7 +349,7 @@ func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func
 
 	a, q := s.quotaFor(t, at)
 
-	// Live files may fill the quota once. Live files and the trash together (Held) may fill it twice.
+	// Live files may use up to the quota, and live files plus trash (Held) up to twice the quota.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
 	return room, q.Admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
@@ -401,7 +399,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 	})
 }
 
-// ClearPlace does nothing: the files stay until the place is purged from the trash.
+// ClearFolder does nothing: the files are kept until the folder is purged from the trash.
 func (*BlobBackend) ClearPlace(context.Context, rows.Place) error { return nil }
 
 func (s *BlobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {

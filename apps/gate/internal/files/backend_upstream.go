@@ -18,22 +18,21 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// UpstreamBackend is the Backend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
-// has the files. The gate's store has only the places (each the folder of one strand of a holder's data), and a revision
-// number for each file that the gate has written.
+// UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
+// row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks like one with no files. To tell the two apart, RecordFolder remembers folders
-// that the upstream has, and verify fails if all of them are gone.
+// An upstream that has lost its disk looks like one with no files. To distinguish the two, RecordFolder remembers folders that
+// the upstream has, and verify fails if all of them are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
-// What a caller of RecordFolder expects to find at the upstream.
+// Values for RecordFolder's argument expected: whether the caller expects the folder to exist at the upstream.
 const (
 	ExpectFolder   = true
 	expectNoFolder = false
 )
 
-// toUpstream returns the target with the path that its place has at the upstream. The two paths differ only if the provider
-// has mapped the place to an existing folder, such as anna@example.org.
+// toUpstream translates a target's path to the path at the upstream. The two differ only if the provider has assigned the
+// customer an existing upstream folder whose name is not a valid path, such as anna@example.org.
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
 		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.Folder(at.Path) })
@@ -106,8 +105,8 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	return checked.err
 }
 
-// checkedAbsence is a ResponseWriter that passes a 404 or 410 on only if verify succeeds. Forward sends no body with these
-// statuses.
+// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if verify confirms that the upstream has not lost its disk.
+// Forward sends no body with these statuses.
 type checkedAbsence struct {
 	http.ResponseWriter
 	verify func() error
@@ -123,8 +122,8 @@ func (c *checkedAbsence) WriteHeader(status int) {
 	}
 }
 
-// Read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
-// requests for a listing in the gate's own format.
+// Read proxies requests for files, and for listings in one of the upstream's formats, such as Turtle. It serves all other
+// listings in the gate's own format.
 func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
@@ -136,7 +135,7 @@ func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Ta
 
 func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
-	if errors.Is(err, upstream.ErrLostFolder) { // the other folders stay readable, but no copy of the place is whole
+	if errors.Is(err, upstream.ErrLostFolder) { // keep other subfolders readable, but flag the listing as incomplete
 		return vault.Listing{Omitted: 1}, nil
 	}
 	if err != nil {
@@ -271,7 +270,7 @@ func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.
 		t.MarkChange(at)
 		return done.commit(t)
 	})
-	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
+	if _, refused := errors.AsType[*grant.Error](err); refused { // never keep an appended file that has no receipt
 		_ = p.delete(context.WithoutCancel(ctx), at, nil)
 	}
 	return err
@@ -284,8 +283,8 @@ func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
 	return p.Store.MarkChange(ctx, at)
 }
 
-func (p UpstreamBackend) ClearPlace(ctx context.Context, place rows.Place) error {
-	path := place.Path
+func (p UpstreamBackend) ClearPlace(ctx context.Context, folder rows.Place) error {
+	path := folder.Path
 	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
 	if err != nil {
 		return err
@@ -296,32 +295,32 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, place rows.Place) error
 		return doubt
 	}
 
-	// Forget the folder first, so that verify does not take its absence for a lost disk.
+	// Forget the folder first, so that verify does not mistake its absence for a lost disk.
 	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.Route())
-	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.trialResult(ctx, "") == nil { // there is room for the test now
+	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.trialResult(ctx, "") == nil { // the deletion freed room for the test
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.Route())
 	}
-	if doubt != nil { // the attempt may have worked, but the gate cannot tell
-		return p.recordRemains(ctx, place, at.Path, doubt)
+	if doubt != nil { // the deletion may have worked, but the gate cannot verify it
+		return p.recordRemains(ctx, folder, at.Path, doubt)
 	}
 	if err != nil {
 		return wrapUpstreamError(fmt.Errorf("delete the upstream's folder for %s: %w", path, err))
 	}
-	return p.Store.Update(ctx, place.Holder, func(t *rows.Txn) error {
-		journal.ReleaseFolder(t, place.Holder, at.Path, p.Now())
+	return p.Store.Update(ctx, folder.Holder, func(t *rows.Txn) error {
+		journal.ReleaseFolder(t, folder.Holder, at.Path, p.Now())
 		return nil
 	})
 }
 
 func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
 	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
-	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
+	if errors.Is(err, errors.ErrUnsupported) { // without a listing, assume that files may exist
 		return false, nil
 	}
 	return len(items) == 0, err

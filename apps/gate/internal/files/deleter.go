@@ -11,11 +11,12 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// ErrDeletionOnHold says that this gate may not delete files now. The caller keeps its work for later.
+// ErrDeletionOnHold means that this gate is not allowed to delete files at the moment. The caller should retry later.
 var ErrDeletionOnHold = errors.New("the deletion is on hold")
 
-// Deleter is the only way for a routine job to delete a file. It asks before each deletion whether this gate may delete,
-// because a copy of a gate may take the original's live files for garbage. TestOnlyTheDeleterDeletesForJobs guards that.
+// Deleter is the only way for a background job to delete a file. Before each deletion it checks that this gate may delete,
+// because a gate that runs on a copy of the database could mistake the original gate's live files for garbage.
+// TestOnlyTheDeleterDeletesForJobs enforces that no job bypasses it.
 type Deleter struct {
 	mayDelete func(context.Context) error
 	blobs     storage.Blobs   // nil with an upstream
@@ -23,19 +24,20 @@ type Deleter struct {
 	backend   Backend
 }
 
-// NewDeleter returns a deleter that deletes only while mayDelete returns nil. Either blobs or up is nil.
+// NewDeleter returns a deleter that deletes only while mayDelete returns nil. Exactly one of blobs and up must be set.
 func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *upstream.Vault, backend Backend) *Deleter {
 	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
 }
 
-// Hold returns why the gate must not delete files now, or nil. A job can ask in order to skip work that would be refused.
+// CheckAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that would be
+// refused.
 func (d *Deleter) Hold(ctx context.Context) error { return d.mayDelete(ctx) }
 
 // AtUpstream reports whether the files are at an upstream, and not in blobs.
 func (d *Deleter) AtUpstream() bool { return d.blobs == nil }
 
-// OnRequest returns the deleter for an erase that the operator has just asked for. At an upstream, that request deletes
-// directly, even at a copy. No routine job may call OnRequest.
+// ForOperatorRequest returns the deleter for an erasure that the operator has just requested. At an upstream, this deleter skips
+// the check, and so deletes even on a copy of the gate. Background jobs must not call ForOperatorRequest.
 func (d *Deleter) OnRequest() *Deleter {
 	if !d.AtUpstream() {
 		return d
@@ -43,7 +45,8 @@ func (d *Deleter) OnRequest() *Deleter {
 	return NewDeleter(func(context.Context) error { return nil }, nil, d.upstream, d.backend)
 }
 
-// ifAllowed runs a deletion, or returns ErrDeletionOnHold. A failure to find out is an ordinary error.
+// ifAllowed runs deletion if the gate may delete, and otherwise returns ErrDeletionOnHold. If the check itself fails, it returns
+// that error unwrapped.
 func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
 	err := d.Hold(ctx)
 	if ownership.IsHold(err) {
@@ -57,13 +60,13 @@ func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
 
 // DeleteBlob deletes a blob that no row refers to.
 func (d *Deleter) DeleteBlob(ctx context.Context, name string) error {
-	if d.AtUpstream() || storage.CheckName(name) != nil { // the name came from a damaged row
+	if d.AtUpstream() || storage.CheckName(name) != nil { // an invalid name comes from a damaged row
 		return nil
 	}
 	return d.ifAllowed(ctx, func() error { return d.blobs.Delete(ctx, name) })
 }
 
-// DeleteOrphan deletes a blob or an upstream's folder that Orphans has found.
+// DeleteOrphan deletes a blob or an upstream folder that Orphans has found.
 func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	return d.ifAllowed(ctx, func() error {
 		if d.AtUpstream() {
@@ -73,8 +76,8 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	})
 }
 
-// DeleteFolder deletes the folder of a place from the upstream. Blobs have no folders: each gets a job of its own.
-// A folder that may remain is no error here, since a retry would not help: UpstreamFolders.Remains reports it.
+// DeleteFolder deletes a customer's folder from the upstream. It does nothing for blobs, each of which has its own deletion job.
+// It ignores ErrMayRemain, because a retry would not help, and UpstreamFolders.CheckErased reports such folders.
 func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Place) error {
 	if !d.AtUpstream() {
 		return nil
@@ -87,7 +90,8 @@ func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Place) error {
 	return err
 }
 
-// CheckEmpty reports whether a place has no files. At an upstream that takes a listing, which deletes old scratch files.
+// CheckEmpty reports whether a folder has no files. At an upstream it needs permission to delete, because listing the folder also
+// deletes old scratch files.
 func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Place) (empty bool, _ error) {
 	if !d.AtUpstream() {
 		return d.backend.isEmpty(ctx, p)

@@ -14,7 +14,7 @@ import (
 
 var errCopy = ownership.ErrBucketInUse
 
-// The deleter asks anew for each blob, so a hold that begins during a sweep stops the next deletion.
+// The deleter checks its permission for each blob, so a hold that begins during a sweep stops the next deletion.
 func TestDeleterAsksBeforeEachBlob(t *testing.T) {
 	blobs, err := dir.Open(t.TempDir())
 	if err != nil {

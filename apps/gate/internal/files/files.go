@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
-// name. A target is a route that has been split into these parts, with the holder.
+// A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target is a route that has
+// been split into these parts, together with the holder.
 
-// Set has the file operations that are the same for both backends: locating a file, appending one under a grant, and
-// removing one for the provider.
+// Set implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
+// removing a file for the provider.
 type Set struct {
 	Store   rows.Store
 	Backend Backend
@@ -31,7 +31,7 @@ type Set struct {
 // AppendLimits bound what a company may add under one grant.
 type AppendLimits struct{ Files, Bytes int64 }
 
-// Locate returns the file or folder that a route names in one of the holder's own places.
+// Locate returns the file or subfolder that a route names in one of the holder's own folders.
 func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathsIn(route) {
@@ -45,8 +45,8 @@ func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at
 	return at, err
 }
 
-// Append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
-// same transaction that writes the receipt, under the holder's lock.
+// Append stores a company's upload as a new file, and generates the name if name is empty. The grant is checked again in the same
+// transaction that writes the receipt, under the holder's lock.
 func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 	body *uploads.Upload) (at rows.Target, receipt string, _ error) {
 	limits := fs.Limits
@@ -71,7 +71,7 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
 	err = body.Result(err)
 
-	// The grantee must not learn how much the holder stores, or the names of the holder's other files.
+	// The company must not learn how much the holder stores, or the names of the holder's other files.
 	switch reason := grant.ReasonOf(err); {
 	case reason == vault.Quota && err != error(usedUp):
 		err = grant.Errorf(vault.Quota, "the holder's vault is full")
@@ -111,7 +111,7 @@ func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Tar
 			receipt, signErr = fs.Access.Record(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
-			return grants.ErrCannotSign // a refusal, so that the backend removes the file
+			return grants.ErrCannotSign // a *grant.Error makes the backend remove the file
 		}
 		return signErr
 	}
@@ -120,7 +120,7 @@ func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Tar
 	return receipt, err
 }
 
-// Remove permanently removes the file at a route, in any holder's place.
+// Remove permanently removes the file at a route, whichever holder owns it.
 func (fs *Set) Remove(ctx context.Context, route string) error {
 	var at rows.Target
 	route = strings.TrimPrefix(route, "/")
@@ -137,7 +137,7 @@ func (fs *Set) Remove(ctx context.Context, route string) error {
 	if err != nil {
 		return err
 	}
-	if at.Folder() { // also true if no place was found
+	if at.Folder() { // also true if the route is in no customer's folder
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
 			"a slash and a file name", route)
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Origin says for which customer a gate created a blob (a file's content), or a folder at the storage server behind the
-// gate. The origin is encoded in the object's name. So erasing a customer finds their objects even if the store has lost
-// the rows that refer to them. A name has 26 characters:
+// Origin identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The origin is encoded
+// in the object's name, so that erasing a customer finds their objects even if the store has lost the rows that refer to them. A
+// name has 26 characters:
 //
 //	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
 //
-// A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so
-// two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
+// A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so two
+// names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
 type Origin struct {
 	Provider registry.ID
 	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
@@ -66,27 +66,25 @@ func (o Origin) extend(name string) string {
 	return name
 }
 
-// OriginSet has many origins of one provider.
+// OriginSet matches names against many origins of one provider.
 type OriginSet struct {
 	provider registry.ID
 	periods  map[string][]string // by customer
 }
 
-// NewOriginSet returns an empty set.
 func NewOriginSet(provider registry.ID) OriginSet {
 	return OriginSet{provider: provider, periods: map[string][]string{}}
 }
 
-// Empty reports whether the set has no origin.
 func (s OriginSet) Empty() bool { return len(s.periods) == 0 }
 
-// Add adds a customer's alias. An empty period matches any.
+// Add adds an origin, given as in Origin.Customer and Origin.Period. An empty period matches any.
 func (s OriginSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }
 
-// Matches reports whether a name has one of the origins. Because of the salt it takes a hash for each customer, so that
-// loop allocates nothing.
+// Matches reports whether a name has one of the origins. Each name has its own salt, so this costs one hash per customer, and the
+// loop therefore avoids allocations.
 func (s OriginSet) Matches(name string) bool {
 	if !(Origin{Provider: s.provider}).Matches(name) {
 		return false

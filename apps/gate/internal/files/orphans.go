@@ -16,21 +16,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file finds stored data that the gate's store has forgotten. The store's rows refer to blobs (the contents of files),
-// or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
-// identify the customer: see Origin.
+// This file finds stored data that no row refers to. Rows refer to blobs (the contents of files), or to customers' folders at an
+// upstream. The names of both contain hashes that identify the customer: see Origin.
 
-// Orphan is a blob, or a place's folder at an upstream, that no row refers to. If a restore or a failover takes the store
-// back in time, the files stored since then become orphans. So an orphan may be somebody's only copy.
+// Orphan is a blob, or a customer's folder at an upstream, that no row refers to. If a restore or a failover rolls the store
+// back, the files stored since then become orphans. So an orphan may be a customer's only copy of a file.
 type Orphan struct {
-	Name string `json:"name"` // of the blob, or the path of the folder
+	Name string `json:"name"` // the blob's name, or the folder's path
 
-	// Traceable is true if a gate of this provider encoded the customer in the name, or if the journal has a claim on the folder.
-	// Erasing that customer then removes the orphan.
+	// Traceable is true if the orphan can be attributed to a customer, either by the Origin in its name or by a folder claim in
+	// the revocation journal. Erasing that customer then removes the orphan.
 	Traceable bool `json:"traceable"`
 }
 
-// Orphans finds orphans.
+// Orphans finds stored blobs and upstream folders that no row refers to.
 type Orphans struct {
 	Store    rows.Store
 	Blobs    storage.Blobs // nil with an upstream
@@ -38,8 +37,8 @@ type Orphans struct {
 	Provider registry.ID
 }
 
-// List calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the upstream
-// cannot list them. Positions are as in storage.Blobs.
+// List calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. The error is
+// errors.ErrUnsupported if the upstream cannot list the folders. position resumes a listing, as in storage.Blobs.
 func (o *Orphans) List(ctx context.Context, position string, fn func(name, position string) error) error {
 	if o.Blobs != nil {
 		return o.Blobs.ListFrom(ctx, position, fn)
@@ -77,7 +76,7 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 		} else if strings.HasPrefix(key, rows.PrefixRemains) {
 			var cause rows.Remains
 			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
-				return true // as an orphan, the folder gets another attempt
+				return true // leave it an orphan, so that its deletion is retried
 			}
 		}
 		fn(name)
@@ -123,8 +122,8 @@ func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]O
 	return o.Among(ctx, names)
 }
 
-// Among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
-// blob or folder, so a new upload is never mistaken for an orphan.
+// Among returns those of names that are orphans, sorted. The names must come from a listing made before the call. A row is
+// written before its blob or folder, so a new upload is then never mistaken for an orphan.
 func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -144,7 +143,7 @@ func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ 
 	return found, nil
 }
 
-// Of returns the orphans of a passport, or all orphans if passport is empty.
+// FindByPassport returns the orphans of a passport, or all orphans if passport is empty.
 func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
 		return o.ofPassport(ctx, passport)
@@ -158,7 +157,7 @@ func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error
 	return o.Find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// ofPassport returns the orphans whose names have a passport's origin, and the folders that only a claim reserves for it.
+// ofPassport returns the orphans whose names have the passport's Origin, plus the unused folders that a claim reserves for it.
 func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	found, err := o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
 	if err != nil {
@@ -180,10 +179,10 @@ func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orpha
 	return found, err
 }
 
-// SmallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
+// SmallStoreLimit is the number of rows, and of blobs, below which a full scan takes no noticeable time.
 const SmallStore = 2 * rows.PageSize
 
-// IsSmall reports whether the store and the file storage are both below SmallStore.
+// IsSmall reports whether the store and the file storage both have fewer than SmallStoreLimit entries.
 func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
 	count := 0
 	next := func() error {

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file numbers the versions of a file that the gate writes to an upstream, an existing storage server behind the gate
-// (apps/FORMAT.md, "Files"). A revision is a random series name and a number. Within one series, a higher number tells
-// the holder's wallet that this version supersedes the one that it has.
+// This file numbers the versions of a file that the gate writes to an upstream (apps/FORMAT.md, "Files"). A revision is a random
+// series name and a number. Within one series, a higher number tells the holder's wallet that this version supersedes the one
+// that it has.
 //
-// Others can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
-// unchanged since the gate's last write. A missing or stale revision only makes the wallet keep an old version needlessly,
-// so no failure here fails a request.
+// Other programs can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
+// unchanged since the gate's last write. A missing or stale revision only makes the wallet keep an old version needlessly, so no
+// failure here fails a request.
 
 // revisionRow describes the gate's last write of a file at an upstream.
 type revisionRow struct {
@@ -53,7 +53,7 @@ func validatorOf(t *rows.Txn, f upstream.File) string {
 // begins a new one.
 func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced, written upstream.File, sum []byte) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		// Leave no row behind if the file's folder (its place) was deleted meanwhile, or its holder is being erased.
+		// Leave no row behind if the file's folder was deleted meanwhile, or its holder is being erased.
 		if _, live := t.PlaceOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
 			return nil
 		}
@@ -73,7 +73,7 @@ func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error { t.Delete(revisionKey(at)); return nil })
 }
 
-// ShowRevision sets the revision header of a response, if the file has a revision.
+// SetRevisionHeader sets the revision header of a response, if the file has a revision.
 func ShowRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
 	var last revisionRow
 	if found, _ := s.Read(ctx, revisionKey(at), &last); found {

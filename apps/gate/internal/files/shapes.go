@@ -13,13 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a
-// strand's folder (a place), each shape has a subfolder. Its files are named by month and source, as in
-// purchase/2026-03.shop.ndjson, or are purchase/current.ndjson. So the gate filters by name, and never reads content.
-// Permission.Shows reports whether a permission covers a name.
+// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a strand's
+// folder, each shape has a subfolder. Its files are named by month and source, as in purchase/2026-03.shop.ndjson, or are
+// purchase/current.ndjson. So the gate filters by name, and never reads content. Permission.Shows reports whether a grant covers
+// a name.
 
-// ReadFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
-// to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
+// ReadFiltered serves a GET or HEAD under a grant that is limited to certain shapes (record types). A file that p does not cover
+// appears not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
 func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.Folder() {
@@ -64,7 +64,7 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p gra
 		return vault.Listing{}, err
 	}
 
-	// Begin at the first month that p covers. That keeps current.ndjson, which sorts after all months.
+	// Start at the first month that p covers. current.ndjson is still listed, because it sorts after all months.
 	q.after = max(q.after, p.Since)
 	q.filter = func(name string) bool { return p.Shows(at.Name + name) }
 	l, err := backend.list(ctx, at, q)
@@ -72,8 +72,8 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p gra
 	return l, err
 }
 
-// listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
-// listing would reveal that there are records from earlier months.
+// listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in it. Otherwise
+// the listing would reveal that there are records from earlier months.
 func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
 	q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
@@ -95,8 +95,8 @@ func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Pe
 	return l, nil
 }
 
-// RecordsName returns a new file name for appended records, from the shape and month in the request's query. It returns ""
-// if neither the query nor the permission has a shape.
+// NewRecordsFileName returns a new file name for appended records, built from the shape (record type) and month in the request's
+// query. It returns "" if neither the query nor the grant has a shape.
 func RecordsName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")

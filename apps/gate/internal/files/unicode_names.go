@@ -88,7 +88,6 @@ func normalizeMixed(name string) string {
 	return strings.Join(parts, "/")
 }
 
-// has implements Backend.
 func (s *BlobBackend) has(ctx context.Context, at rows.Target) (bool, error) {
 	if at.Folder() {
 		return s.Store.HasRows(ctx, rows.PrefixFile+at.Route())
@@ -96,11 +95,10 @@ func (s *BlobBackend) has(ctx context.Context, at rows.Target) (bool, error) {
 	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.Raw))
 }
 
-// has implements Backend.
 func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
 	if at.Folder() {
 		items, err := p.listAll(ctx, at)
-		if errors.Is(err, errors.ErrUnsupported) { // without folders, only the name as it was sent is found
+		if errors.Is(err, errors.ErrUnsupported) { // without listings, only the exact name sent can be found
 			return false, nil
 		}
 		return len(items) > 0, err

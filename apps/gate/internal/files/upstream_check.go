@@ -14,13 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// UpstreamFolders checks the upstream, the existing storage server behind the gate that has the customers' files. An
-// upstream that has lost its disk looks like one with no files, and the gate must not tell customers that their files do not
-// exist.
+// UpstreamFolders tracks customers' folders at the upstream, in order to detect data loss there. An upstream that has lost its
+// disk looks like one with no files, and the gate must not tell customers that their files do not exist.
 //
 // So the gate records in its own store which customers' folders it has seen at the upstream, and when. If the upstream has none
-// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time,
-// and folders seen before that time no longer count.
+// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time, and
+// the gate then ignores folders seen before that time.
 type UpstreamFolders struct {
 	Vault *upstream.Vault
 	Store rows.Store
@@ -28,10 +27,11 @@ type UpstreamFolders struct {
 	Trial *UpstreamTrial
 }
 
-// maxFolders limits the folders that one check requests. The check usually ends at the first, which exists.
+// maxFolders limits how many folders one data-loss check requests from the upstream. Usually the first folder exists, which ends
+// the check.
 const maxFolders = 16
 
-// maxFolderRows limits the rows that one check reads. After an accepted loss, none of them may count.
+// maxFolderRows limits how many rows one data-loss check reads, because after an accepted loss all of them may be obsolete.
 const maxFolderRows = 10 * rows.PageSize
 
 // KnownFolders returns up to maxFolders folders that the upstream should have.
@@ -46,9 +46,8 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 			}
 			scanned += len(next)
 			for _, e := range next {
-				// The row e says when the folder at the path e.Key was seen. The folder is expected only if its place, the
-				// gate's row for a customer's folder, still exists. That must be checked, because an earlier release deletes
-				// a place and leaves e behind.
+				// e records when the folder at the path e.Key was seen at the upstream. Expect the folder only if the customer
+				// still has it: earlier releases delete a folder's row and leave e behind.
 				var p rows.Place
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixPlace+e.Key, &p) && p.Deleted == "" {
@@ -62,7 +61,7 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 }
 
 // verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before
-// trusting the upstream's answer that something does not exist.
+// trusting an upstream response that something does not exist.
 func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
 		known, err := KnownFolders(ctx, u.Store)
@@ -70,15 +69,15 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 
-		// One folder that exists shows that the upstream has its disk: err is then nil, and so is the result. A failed request
-		// also ends the check, with its error.
+		// Finding any one folder shows that the upstream still has its disk, so return nil. A failed request also ends the check,
+		// with its error.
 		for _, folder := range known {
 			if found, err := u.Vault.HasFolder(ctx, folder); found || err != nil {
 				return wrapUpstreamError(err)
 			}
 		}
 
-		// None was found. If the list has changed, a place was deleted during the check, so check again.
+		// None was found. If the list has changed, a folder was deleted during the check, so check again.
 		still, err := KnownFolders(ctx, u.Store)
 		if err != nil {
 			return err
@@ -91,12 +90,11 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// RecordFolder keeps the store's record of one customer's folder in step with the upstream. Failures are ignored, because the
-// next call tries again.
+// RecordFolder updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored, because
+// the next call tries again.
 //
-// It is called after ordinary requests, so it avoids asking the upstream each time. expected is the caller's guess whether the
-// folder exists: true after an upload, for example, and false after a deletion. The guess only decides whether to ask. What is
-// recorded is always the upstream's answer.
+// It is called after ordinary requests, so it queries the upstream only if the record differs from expected, the caller's guess:
+// true after an upload, for example, and false after a deletion. It always records the upstream's response, never the guess.
 func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expected bool) {
 	var known bool
 	var folder string
@@ -107,29 +105,30 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 		return nil
 	})
 	if err != nil || known == expected {
-		return // the record agrees with the caller's guess, so there is no reason to ask
+		return // the record matches the caller's guess, so skip the query
 	}
 
 	found, err := u.Vault.HasFolder(ctx, folder)
 	if err != nil || found == known {
-		return // the record is right after all, or the upstream gave no answer
+		return // the record is right after all, or the query failed
 	}
 
 	_ = u.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		// The place may have been deleted meanwhile, or its customer's data may be being erased. Then add no row for it.
+		// Add no row if the folder was deleted meanwhile, or its customer is being erased.
 		_, live := t.PlaceOf(at.Holder, at.Path)
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + at.Path)
 		} else if live && !t.Account(at.Holder).Erasing {
-			// Only a time after the accepted loss counts. The folder exists now, so it must count even if that time is still
-			// ahead of this gate's clock.
+			// Sightings up to the accepted loss are ignored. The folder exists now, so record a later time, even if the loss is
+			// dated ahead of this gate's clock.
 			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.AcceptedLoss()+1))
 		}
 		return nil
 	})
 }
 
-// RecordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
+// RecordFirstFolders calls RecordFolder for the first few customers' folders. It initialises the stores of earlier releases,
+// which recorded no upstream folders.
 func (u UpstreamFolders) RecordFirstFolders(ctx context.Context) {
 	first, _ := rows.Page[rows.Place](ctx, u.Store, rows.PrefixPlace, "", maxFolders) // a failure is ignored, as in RecordFolder
 	for _, e := range first {
@@ -157,8 +156,8 @@ func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 	return nil, err
 }
 
-// wrapUpstreamError marks an error as a failure of the upstream. It keeps nil and a *grant.Error, which is meant for the
-// client.
+// wrapUpstreamError wraps an error as vault.UpstreamFailed. It passes through nil and any *grant.Error, which is already meant
+// for the client.
 func wrapUpstreamError(err error) error {
 	switch refusal, refused := errors.AsType[*grant.Error](err); {
 	case err == nil:

@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file handles the folders whose rows a restore has lost or revived: see rows/claims.go.
+// This file handles upstream folders whose rows a restore has lost or brought back. See rows/claims.go.
 
-// IsInDoubt reports whether a journal was missing after the last record of a claim. That journal may have given the folder to
-// somebody else. created is when the folder's place was created, or 0.
+// IsOwnerInDoubt reports whether a claimed upstream folder may belong to another customer by now. That is possible if the store
+// lost a revocation journal after the claim was last recorded. created is the folder's creation time, or 0.
 func IsInDoubt(t *rows.Txn, c rows.Claim, created int64) bool {
 	journalMissed := rollback.ReadHistory(t).PurgeHoldStart()
 	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
@@ -28,8 +28,8 @@ func reservedClaims(t *rows.Txn, passport registry.ID) []rows.Claim {
 	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.Claim) bool { return !c.Reserved })
 }
 
-// ReservedFolders returns the folders that claims reserve for a passport. It omits a folder whose name it cannot find, and
-// Remains then reports that claim.
+// ReservedFolders returns the upstream folders that claims reserve for a passport. It omits a folder whose name it cannot find,
+// and CheckErased then reports that claim.
 func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	if u.Vault == nil {
 		return nil, nil
@@ -47,14 +47,15 @@ func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.
 	return folders, err
 }
 
-// findFolder returns the folder with this alias, or "" if the upstream does not list it. It lists only the folder's parents.
+// findFolder returns the upstream folder whose hashed path is alias, or "" if no listing shows it. It lists only the folder's
+// parents.
 func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	dir := ""
 	for wanted := range rows.PathsIn(alias + "/") {
 		matches := func(path string) bool { return rows.FolderAlias(strings.TrimSuffix(path, "/")) == wanted }
 		var err error
 		dir, err = u.Vault.FindFolder(ctx, dir, matches)
-		if err != nil { // the gate may have no rights there
+		if err != nil { // the gate may lack permission to list dir
 			u.Trial.log.Warn("cannot search the upstream for a folder that a restore has lost", "error", err)
 		}
 		if dir == "" {
@@ -64,7 +65,7 @@ func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	return strings.TrimSuffix(dir, "/")
 }
 
-// claimsError returns ErrMayRemain for each reserved claim that an erasure has left, or nil if there is none.
+// claimsError returns an ErrMayRemain for each claim that is still reserved after an erasure, or nil if there is none.
 func claimsError(claims []rows.Claim) error {
 	var errs []error
 	for _, c := range claims {

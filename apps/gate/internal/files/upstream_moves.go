@@ -8,10 +8,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file ends a move away from an upstream. Only the wallet knows what it has copied, so it names the files to delete. No
-// folder is deleted, since a server may do that recursively. A wrong listing can then leave a file behind, but cannot destroy it.
+// This file finishes a strand's move out of a vault that has an upstream. Only the wallet knows what it has copied, so the wallet
+// names the files to delete. No folder is deleted, since a server may do that recursively. An incomplete listing can then leave a
+// file behind, but cannot destroy it.
 
-// RemoveCopied deletes the named files of a place from the upstream.
+// RemoveCopied deletes the named files, which a move has copied to another vault, from a folder at the upstream.
 func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Place, names []string) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
 	if err != nil {
@@ -26,15 +27,15 @@ func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Place, names [
 		stored = append(stored, vault.StoredName(name))
 	}
 
-	// The folder may vanish with its last file, and verify must not take that for a lost disk.
+	// The folder may vanish with its last file, and verify must not mistake that for a lost disk.
 	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + p.Path}); err != nil {
 		return err
 	}
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckLeftovers looks for files in the folder of a place whose move ends. They are an error if the wallet believes that it has
-// copied all, and the place still exists. Otherwise they are logged.
+// CheckLeftovers checks whether a folder still has files at the end of its move. It returns an error if it does, the wallet
+// reports that it copied everything, and the folder is not yet deleted. Otherwise it only logs any remaining files.
 func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Place, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
 	if err != nil {

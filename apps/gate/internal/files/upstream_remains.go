@@ -14,17 +14,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file keeps track of the remains (see rows/remains.go) at an upstream whose deletions the gate cannot rely on. Their rows
-// outlast an erasure, which is not complete until they are gone.
+// This file tracks leftovers: files that may remain at an upstream whose deletions the gate cannot rely on. Their rows outlast an
+// erasure, which is not complete until the files are gone.
 
-// ErrMayRemain says that a place is deleted at the gate, but that the upstream may still have its files.
+// ErrMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
 var ErrMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
 
 func mayRemain(folders []string, why error) error {
 	return fmt.Errorf("%w under %s/, because %v", ErrMayRemain, strings.Join(folders, "/, "), why)
 }
 
-// recordRemains notes the folder of a place, and returns ErrMayRemain.
+// recordLeftovers records that p's upstream folder may still have files, and returns ErrMayRemain.
 func (u UpstreamFolders) recordRemains(ctx context.Context, p rows.Place, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		t.PutRemains(p.Holder, folder, rows.FailedDeletion)
@@ -40,8 +40,8 @@ func (u UpstreamFolders) recordRemains(ctx context.Context, p rows.Place, folder
 	return mayRemain([]string{folder}, why)
 }
 
-// Remains returns ErrMayRemain with an erased customer's folders that may still have files, or nil. It forgets the folders that
-// have a new owner, and those that are empty if the upstream passes its test now.
+// CheckErased returns ErrMayRemain, naming the folders, if the upstream may still have files of an erased customer. It stops
+// tracking folders that have a new owner and, if the upstream now passes the gate's test, folders that are empty.
 func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) error {
 	if u.Vault == nil {
 		return nil
@@ -51,13 +51,13 @@ func (u UpstreamFolders) Remains(ctx context.Context, passport registry.ID) erro
 	return errors.Join(err, claimsError(claims), u.checkRemains(ctx, passport))
 }
 
-// checkRemains is Remains for the folders under rows.PrefixRemains.
+// checkLeftoverRows is the part of CheckErased that handles the folders under rows.PrefixRemains.
 func (u UpstreamFolders) checkRemains(ctx context.Context, passport registry.ID) error {
 	var folders, settled []string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		for _, e := range t.RemainsOf(passport) {
 			switch erasing := t.Account(passport).Erasing; {
-			case erasing && e.Value == rows.LeftByMove: // the erase must still delete it, since a listing may hide the leftovers
+			case erasing && e.Value == rows.LeftByMove: // the erasure has yet to delete it, and a listing may hide its files
 			case !erasing && t.FolderInUse(e.Key):
 				settled = append(settled, e.Key)
 			default:
@@ -102,8 +102,8 @@ func (u UpstreamFolders) isGone(ctx context.Context, folder string) bool {
 	return err == nil && len(items) == 0 && u.verify(ctx) == nil
 }
 
-// ForgetRemains takes the provider's word that an erased customer's remains are deleted, and returns their folders. It does
-// nothing before the erasure, which tells the provider what to delete.
+// ConfirmLeftoversDeleted records the provider's confirmation that an erased customer's leftover files are deleted, and returns
+// their folders. It does nothing before the erasure, which tells the provider what to delete.
 func (u UpstreamFolders) ForgetRemains(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	err := u.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		folders = nil

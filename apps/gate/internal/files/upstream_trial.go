@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	// The result of a test is kept in memory only, since a restart often comes with another upstream. A failure expires
-	// soon, so that a repair needs no restart.
+	// These set how long a test result is cached. It is kept only in memory, since a restart often changes the upstream. A
+	// failure expires quickly, so that a repair needs no restart.
 	keepPassedTrial = 7 * 24 * time.Hour
 	keepFailedTrial = time.Minute
 
-	// holderPatience is how long a holder's request waits for a running test. The wallet then repeats the request.
+	// holderWaitTimeout is how long a holder's request waits for a running test. The wallet then retries the request.
 	holderPatience = 5 * time.Second
 )
 
 var errFailedTrial = errors.New("the upstream has failed the gate's test")
 
-// UpstreamTrial tests the upstream before the gate relies on its listings and deletions, and remembers the result. A move
-// copies what is listed, so an incomplete listing would leave files behind.
+// UpstreamTester tests the upstream before the gate relies on its listings and deletions, and caches the result. A move copies
+// only the listed files, so an incomplete listing would leave files behind.
 type UpstreamTrial struct {
 	log      *slog.Logger
 	requests chan trialRequest
@@ -36,16 +36,17 @@ type UpstreamTrial struct {
 }
 
 type trialRequest struct {
-	folder string     // the one that is to be moved or deleted, or empty
-	result chan error // has room for the result
+	folder string     // the folder about to be moved or deleted, or empty
+	result chan error // buffered, so that sending never blocks
 }
 
-// NewUpstreamTrial returns a trial that answers while UpstreamFolders.ServeTrial runs.
+// NewUpstreamTester returns a tester, which handles requests only while UpstreamFolders.RunTester is running.
 func NewUpstreamTrial(log *slog.Logger) *UpstreamTrial {
 	return &UpstreamTrial{log: log, requests: make(chan trialRequest), stopped: make(chan struct{})}
 }
 
-// ServeTrial runs the test when its result is needed, until ctx is cancelled. A test outlasts the request that has started it.
+// RunTester tests the upstream whenever a result is needed, until ctx is cancelled. A test continues even if the request that
+// started it ends.
 func (u UpstreamFolders) ServeTrial(ctx context.Context) {
 	defer close(u.Trial.stopped)
 
@@ -60,16 +61,16 @@ func (u UpstreamFolders) ServeTrial(ctx context.Context) {
 	}
 }
 
-// trialMemory is the last test.
+// cachedTest is the result of the last upstream test.
 type trialMemory struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	paging int // never shrinks, so that a quick test cannot clear the failure of a full one
+	paging int // listing size tested; never shrinks, so a quick test cannot clear a full test's failure
 }
 
-// answerTrial returns the last result if it holds for this folder, and otherwise runs the test. The first move of a small
-// folder waits only for a quick test, since a full one can outlast a wallet's request.
+// cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. A small folder needs
+// only the quick test, since the full test can outlast a wallet's request.
 func (u UpstreamFolders) answerTrial(ctx context.Context, m *trialMemory, folder string) error {
 	current := u.Now().Sub(m.tested).Abs() < m.keep
 	if current && m.result != nil {
@@ -87,7 +88,8 @@ func (u UpstreamFolders) answerTrial(ctx context.Context, m *trialMemory, folder
 	return m.result
 }
 
-// runTrial tests the upstream, and returns how long the result holds. An outage says nothing about the upstream's behaviour.
+// runTest tests the upstream, and returns how long the result may be cached. An outage is not cached, because it says nothing
+// about the upstream's behaviour.
 func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int) (keep time.Duration, _ error) {
 	// The test may create a customer's folder, which would hide that the upstream has lost its disk.
 	if err := u.verify(ctx); err != nil {
@@ -97,7 +99,7 @@ func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int
 	err := u.Vault.Verify(ctx, folder, paging)
 	if err == nil || errors.Is(err, upstream.ErrNoListing) {
 		u.Trial.failed.Store(false)
-		if err != nil { // the provider may add listings at any time, and this test was short
+		if err != nil { // cache briefly: listings may be enabled at any time, and this test was cheap
 			return keepFailedTrial, err
 		}
 		return keepPassedTrial, nil
@@ -106,7 +108,7 @@ func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int
 		return 0, wrapUpstreamError(outage)
 	}
 
-	if errors.Is(err, upstream.ErrNoScratch) { // the next request may find room, or bring a folder that the gate may write to
+	if errors.Is(err, upstream.ErrNoScratch) { // not cached: the next request may find room, or name a writable folder
 		u.Trial.log.Warn("cannot test the upstream", "error", err)
 		return 0, err
 	}
@@ -116,7 +118,8 @@ func (u UpstreamFolders) runTrial(ctx context.Context, folder string, paging int
 	return keepFailedTrial, fmt.Errorf("%w: %w", errFailedTrial, err)
 }
 
-// trialResult waits for the result of the test for the place at path, which may be empty. See isVerdict.
+// testResult waits for the upstream test's result for the folder at path, which may be empty. Use isVerdict to interpret the
+// error.
 func (u UpstreamFolders) trialResult(ctx context.Context, path string) error {
 	r := trialRequest{result: make(chan error, 1)}
 	if path != "" {
@@ -143,7 +146,8 @@ func (u UpstreamFolders) trialResult(ctx context.Context, path string) error {
 	}
 }
 
-// isVerdict reports whether an error of trialResult is about the upstream's behaviour. Otherwise the test has not finished.
+// isVerdict reports whether an error from testResult describes the upstream's behaviour. Any other error means that the test did
+// not finish.
 func isVerdict(err error) bool {
 	return errors.Is(err, errFailedTrial) || errors.Is(err, upstream.ErrNoListing) || errors.Is(err, upstream.ErrNoScratch)
 }
@@ -157,8 +161,9 @@ var (
 		"because its storage is full or refuses writes: ask its provider to run dcann gate check. The folder was kept")
 )
 
-// AllowMove returns an error for the holder if the upstream has failed the test. path is that of the holder's place, or
-// empty if there is none yet. A holder can leave an upstream that is too full for the test, since the old folder stays.
+// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. path is the path of the holder's
+// folder, or empty if there is none yet. A move away from an upstream that is too full to be tested is allowed, since the old
+// folder is then kept.
 func (u UpstreamFolders) AllowMove(ctx context.Context, path string) error {
 	err := u.resultForHolder(ctx, path)
 	switch {
@@ -170,8 +175,9 @@ func (u UpstreamFolders) AllowMove(ctx context.Context, path string) error {
 	return err
 }
 
-// AllowDeletion is like AllowMove, for a holder's deletion of a place. The deletion that ends a move relies on the listings.
-// An upstream without listings has misled nobody.
+// CheckDeletionAllowed is like CheckMoveAllowed, for a holder's deletion of a folder. If the upstream is too full to be tested,
+// it refuses only the deletion that ends a move, which relies on complete listings. An upstream with no listings at all is
+// allowed, because no move can have relied on them.
 func (u UpstreamFolders) AllowDeletion(ctx context.Context, p rows.Place) error {
 	err := u.resultForHolder(ctx, p.Path)
 	switch {

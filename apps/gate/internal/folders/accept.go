@@ -19,8 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file confirms to a registry that this vault stores a holder's strand (one part of the holder's data, listed in their
-// registry record). At the vault, the strand's folder is called a place.
+// This file confirms to a registry that this vault stores a holder's strand.
 
 // Acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
 // that it stores a strand.
@@ -33,11 +32,11 @@ type Acceptor struct {
 	Log       *slog.Logger
 }
 
-// accept submits an acceptance for the public strand of the place p. It does nothing if the registry has an acceptance
-// already, or if the provider has withdrawn it.
+// accept submits an acceptance for the public strand of the folder p. It does nothing if the registry already has an acceptance,
+// or if the provider has withdrawn it.
 //
-// A strand that is not public gets no acceptance. The holder's record hides which provider has such a strand. An acceptance,
-// logged seconds after the holder added the strand to the record, would give the provider away.
+// A private strand gets no acceptance. The holder's record hides which provider has such a strand, and an acceptance logged
+// seconds after the strand was added would give the provider away.
 func (ar *Acceptor) accept(ctx context.Context, holder *lookups.Resolved, p *rows.Place) error {
 	listed := p.InRecord(holder.Record)
 	if listed == nil || !listed.Public {
@@ -94,7 +93,7 @@ func (ar *Acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 
-	const awaitPublication = true // the node first waits until all that it shows is published
+	const awaitPublication = true // the node first waits until its latest changes are published
 	_, pages, err := home.Bundle(ctx, ar.Provider.ID, proof.Query{}, awaitPublication)
 	return pages, err
 }

@@ -18,44 +18,43 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has the provider's operations on places, the folders of the holders' strands: list, add and remove.
+// This file holds the provider's operations on customers' folders: list, add and remove.
 //
-// The files may be at an upstream, an existing storage server behind the gate. A place's path is normally also its folder
-// there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
-// folder.
+// At an upstream, a folder's path is normally also its location on that server. An upstream folder such as anna@example.org is
+// not a valid path, so it gets a random path that is mapped to it.
 
-// Info is the provider's view of a place.
+// Info is the provider's view of a customer's folder.
 type Info struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
-	Folder   string      `json:"folder,omitzero"` // at the upstream, if it differs from Path
+	Folder   string      `json:"folder,omitzero"` // the location at the upstream, if it differs from Path
 	Files    int64       `json:"files"`
 	Bytes    int64       `json:"bytes"`
 	Created  time.Time   `json:"created"`
-	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
+	Deleted  bool        `json:"deleted,omitzero"` // the folder is in the trash
 	Blocked  bool        `json:"blocked,omitzero"`
 
 	// Uncounted is true at a gate with an upstream. Files and Bytes are then unknown.
 	Uncounted bool `json:"uncounted,omitzero"`
 }
 
-// Mapped is a place that its provider has added.
+// Assignment is the result of assigning a folder to a customer.
 type Mapped struct {
 	Path, Folder string
-	Warning      string // not empty if the upstream may lack the folder
+	Warning      string // set if the upstream may lack the folder
 }
 
-// Filter selects places. The zero value selects all.
+// Filter selects folders. The zero value selects all.
 type Filter struct {
 	Passport registry.ID
 
-	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
-	// passport, and fails if one cannot be proved. A gate never deletes such places by itself.
+	// Gone selects the folders of passports that their registry proves to be deactivated or erased. The listing then resolves
+	// each passport, and fails if one cannot be verified. A gate never deletes such folders by itself.
 	Gone bool
 }
 
-// Each calls fn for each place that the filter selects, in the order of passports.
+// Each calls fn for each folder that the filter selects, ordered by passport.
 func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
 	prefix := rows.PrefixHolderPlace
 	if filter.Passport != "" {
@@ -104,7 +103,7 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 	return err
 }
 
-// RequirePassport fails unless its registry proves that id is an active passport.
+// RequirePassport returns an error unless the registry proves that id is an active passport.
 func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
@@ -127,7 +126,7 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
-// AddAt gives a passport a place in a folder that the provider chooses. It is idempotent.
+// AddAt gives a passport a folder at a location that the provider chooses. It is idempotent.
 func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
 	folder = strings.Trim(folder, "/")
 	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
@@ -142,7 +141,7 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 	return Mapped{Path: path, Folder: folder}, err
 }
 
-// assign is AddAt within a transaction that has the passport's lock. It returns the place's path.
+// assign is AddAt within a transaction that holds the passport's lock. It returns the folder's path at the gate.
 func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
 	t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
 	for _, p := range t.PlacesOf(passport) {
@@ -176,7 +175,7 @@ func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (pat
 	return path, ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
 }
 
-// checkFree fails unless a passport may get a folder. The caller has the lock rows.PrefixPlace.
+// checkFree returns an error unless the folder can be assigned to the passport. The caller holds the lock rows.PrefixPlace.
 func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
 	if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
 		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
@@ -189,7 +188,8 @@ func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error
 	return ps.Invitations.CheckUninvited(t, folder)
 }
 
-// claim writes to the journal that a folder at the upstream is a passport's, unless the journal has given it to another.
+// claim records in the revocation journal that an upstream folder belongs to a passport. It fails if the journal assigns the
+// folder to another passport.
 func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	if !ps.Moves.Upstream {
 		return nil
@@ -202,7 +202,7 @@ func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	return nil
 }
 
-// checkUnclaimed fails if the journal has given an overlapping folder to another passport.
+// checkUnclaimed returns an error if the revocation journal assigns an overlapping folder to another passport.
 func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
 	switch rival, found := t.RivalClaim(passport, folder); {
 	case !found:
@@ -232,10 +232,10 @@ func checkFolder(folder string) error {
 	return nil
 }
 
-// placeAt returns any holder's place, given its path or its folder at the upstream.
+// folderAt returns the folder with this path or upstream location, whichever holder owns it.
 func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error) {
 	path = strings.Trim(path, "/")
-	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
+	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // maps an upstream location to its path
 		return p, err
 	}
 
@@ -246,7 +246,7 @@ func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error)
 	return p, err
 }
 
-// RemoveAt removes the place at a path or in a folder, with its files.
+// RemoveAt removes the folder with this path or upstream location, together with its files.
 func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 	p, err := ps.placeAt(ctx, path)
 	if err != nil {
@@ -262,10 +262,11 @@ func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 
 const notRemoved = `the folder has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
 
-// UnassignAt removes the place at a path or in a folder permanently, and sends nothing to the upstream. No row may stay in the
-// trash: it would reserve the folder, and an erase of the passport would delete the files.
+// UnassignAt permanently takes the folder with this path or upstream location away from its customer, and leaves the files at the
+// upstream untouched. It leaves no row in the trash, because that row would reserve the folder, and erasing the passport would
+// then delete the files.
 //
-// The journal gets a deletion and a purge, which every release replays without contacting the upstream.
+// It records a deletion and a purge in the revocation journal, which every release replays without contacting the upstream.
 func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 	p, err := ps.placeAt(ctx, path)
 	if errors.Is(err, vault.NotFound) {
@@ -295,7 +296,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 		}
 	}
 
-	// Bin.Purge would wait for days after a restore without the whole journal.
+	// Purge the row directly, because Bin.Purge would wait for days after a restore without the whole journal.
 	for done := false; !done; {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			var current rows.Place
@@ -323,7 +324,8 @@ func errLeftovers(folder string) error {
 		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
 }
 
-// releaseClaims is UnassignAt for a folder without a place. It returns notFound if no claim reserves the folder.
+// releaseClaims is UnassignAt for an upstream folder that has no row in the store. It returns notFound if no claim reserves the
+// folder.
 func (ps *Set) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
 		result := notFound

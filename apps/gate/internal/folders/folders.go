@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-const maxDisclosures = 64 // per place
+const maxDisclosures = 64 // per folder
 
-// Set manages places and their disclosures. A place is the folder of one strand, which is one part of a holder's data.
-// The holder's registry record lists each strand by a digest, and a disclosure is the plain text behind that digest. A place
-// is ready once the record contains one of its disclosed strands.
+// Set manages customers' folders and their disclosures. Each folder stores one strand. The holder's registry record lists each
+// strand by a digest, and a disclosure is the plain text behind that digest. A folder is ready once the record contains one of
+// its disclosed strands.
 //
-// A wallet first creates the place, and then discloses the strand and adds it to the record. For a public strand the gate
-// then sends the registry an acceptance, which confirms that this vault stores the strand.
+// A wallet first creates the folder, and then discloses the strand and adds it to the record. For a public strand the gate then
+// sends the registry an acceptance, which confirms that this vault stores the strand.
 type Set struct {
 	Store       rows.Store
 	Guard       *rollback.Guard
@@ -34,8 +34,8 @@ type Set struct {
 	Provider    *lookups.Provider
 	Grants      *grants.Set
 	Trash       *trash.Bin
-	Backend     files.Backend  // for requests
-	Deleter     *files.Deleter // for jobs
+	Backend     files.Backend  // deletes files for requests
+	Deleter     *files.Deleter // deletes files for background jobs
 	Acceptor    *Acceptor
 	Invitations *accounts.Invitations
 	Moves       *Moves
@@ -43,7 +43,7 @@ type Set struct {
 	Limits      accounts.Limits
 }
 
-// CheckID validates the id of a place, which is the id of its strand.
+// CheckID validates a folder's ID, which is also the ID of its strand.
 func CheckID(id string) error {
 	if !registry.ValidLabel(id) {
 		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
@@ -51,10 +51,10 @@ func CheckID(id string) error {
 	return nil
 }
 
-// Create returns the holder's place with this id. If there is none, it creates one at a random path.
+// Create returns the holder's folder with this ID. If there is none, it creates one at a random path.
 func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
-	if vault.HasFolders(r.Invitation) { // only a wallet of 0.21.0 or earlier sends that
+	if vault.HasFolders(r.Invitation) { // only wallets up to 0.21.0 send such a code here
 		return vault.Place{}, false, grant.Errorf(vault.Invalid, `%s: upgrade your wallet, and redeem it with "dcann vault join CODE", `+
 			`or with "Redeem an invitation" in the browser`, vault.ErrHasFolders.Detail)
 	}
@@ -76,8 +76,8 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 			}
 		}
 
-		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
-		// customer finds the folder even if the store loses this row.
+		// The folder will be at the upstream. Encode the customer in its name, so that erasing the customer finds the folder even
+		// if the store loses this row.
 		if ps.Moves.Upstream {
 			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
 		}
@@ -96,14 +96,14 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 	return holderView(&p, holder.Party), created, err
 }
 
-// add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
+// add stores a new folder if the quota allows it, and makes its holder a customer. a is the holder's account.
 func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// The account's counter numbers the holder's deletions, which are repeated from the journal after a restore. Act makes
-	// that replay skip the deletion of an earlier place at this path.
+	// The account's counter numbers the holder's deletions, which a restore replays from the revocation journal. Setting Act
+	// makes that replay skip the deletion of an earlier folder at this path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -130,8 +130,8 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	return nil
 }
 
-// Disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
-// form of text.
+// Disclose stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. d is the parsed form of
+// text.
 func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p rows.Place
@@ -143,8 +143,8 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 			return rows.ErrNotYours
 		}
 
-		// A move to another vault freezes the place. A disclosure unfreezes a place that the record still points to, as
-		// when a recovery has undone the move.
+		// A move to another vault freezes the folder. A disclosure unfreezes it if the record still points to it, as when a
+		// recovery has undone the move.
 		if p.InRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}
@@ -162,11 +162,10 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 	return holderView(&p, holder.Party), err
 }
 
-// addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
+// addDisclosure adds a disclosure to a folder, and drops the earlier disclosures that are no longer needed.
 //
-// A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
-// recovery. So an old disclosure is kept until the record has lacked its strand for accounts.KeepDeleted, and can no longer be
-// undone.
+// A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a recovery.
+// So an old disclosure is kept until the record has lacked its strand for accounts.TrashRetention, and that change is final.
 func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolved, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
@@ -180,7 +179,7 @@ func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolve
 		case s.In(holder.Record):
 			s.Missing = 0
 			p.Used = true
-		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
+		case s.Missing == 0 || s.Digest == strand.Digest: // start the retention period
 			s.Missing = now.Unix()
 		case now.Sub(time.Unix(s.Missing, 0)) > accounts.KeepDeleted && holder.IsFinal(now):
 			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
@@ -199,7 +198,7 @@ func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolve
 	return nil
 }
 
-// AcceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
+// AcceptAt submits the acceptance for the folder at path, if the holder's record lists its public strand by now.
 func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 	var p rows.Place
 	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
@@ -208,8 +207,9 @@ func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 	return ps.Acceptor.accept(ctx, ps.Parties.GetFresh(ctx, p.Holder), &p)
 }
 
-// Delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
-// holders' places. copied is empty unless the deletion ends a move, which deletes no file at an upstream: see RemoveCopied.
+// Delete deletes a holder's folder. It also succeeds if the holder has no such folder, and so reveals nothing about other
+// holders' folders. copied is set only if the deletion ends a move. Such a deletion removes no file at an upstream: see
+// RemoveCopied.
 func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
 	var p rows.Place
 	var keepFolder bool
@@ -239,15 +239,15 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 	if !errors.Is(err, files.ErrMayRemain) {
 		return err
 	}
-	if p.Deleted != "" { // the holder has been told, and a wallet needs a success to drop the strand
+	if p.Deleted != "" { // a retry: the holder was warned, and the wallet needs a success to drop the strand
 		return nil
 	}
 	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends the grants of a place, and moves the place to the trash. by is journal.ByProvider, journal.ByMove, or
-// empty if the holder asked.
+// remove ends a folder's grants, and moves the folder to the trash. by is journal.ByProvider, journal.ByMove, or empty for the
+// holder's own request.
 func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
@@ -263,8 +263,8 @@ func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	}
 }
 
-// tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
-// attempt, because that grant may not have ended.
+// tryRemove is one attempt of remove. It keeps the folder and returns false if the holder deposited a grant during the attempt,
+// because that grant may not have ended.
 func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
@@ -284,11 +284,11 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
 		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
-			entry.Version = by // for a place, this field of the journal entry says who deleted it
+			entry.Version = by // for a folder, this field records who deleted it
 			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
 			ps.Trash.DeletePlace(t, current, by)
 		} else if p.Deleted != "" && by == journal.ByMove && !a.Erasing {
-			// An earlier deletion of the place may have failed at the upstream.
+			// An earlier deletion of the folder may have failed at the upstream.
 			t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
 		}
 
@@ -303,8 +303,7 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 	return done, err
 }
 
-// DropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
-// move.
+// DropUnused permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
 func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	var p rows.Place
 	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
@@ -314,7 +313,7 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	if empty, err := ps.Deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
-	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
+	if len(p.Strands) > 0 { // the record may list its strand by now
 		holder := ps.Parties.Get(ctx, p.Holder)
 		err := lookups.RequireProved(holder.WithMaxAge(lookups.MaxProofAge, ps.Now()))
 		if err != nil || p.InRecord(holder.Record) != nil {
@@ -338,15 +337,15 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	})
 }
 
-// Holdings returns a holder's places and a page of their grants, from one view of the store.
+// ListFoldersAndGrants returns a holder's folders and a page of their grants, from one consistent view of the store.
 func (ps *Set) Holdings(ctx context.Context, holder *lookups.Resolved, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
-		ownPlaces := t.PlacesOf(holder.ID)
+		ownFolders := t.PlacesOf(holder.ID)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
-		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.Now())}
-		for _, p := range ownPlaces {
+		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownFolders, ps.Now())}
+		for _, p := range ownFolders {
 			if p.Deleted != "" {
 				continue
 			}

@@ -24,33 +24,33 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file issues invitations, and redeems those that carry existing folders at the upstream. Such a folder follows the rules
-// of AddAt both times.
+// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass AddAt's checks
+// both when it is invited and when it is redeemed.
 
-// MaxInvitedFolders is the most folders in one invitation.
+// MaxInvitedFolders is the maximum number of folders in one invitation.
 const MaxInvitedFolders = 16
 
-// Batch asks for invitations, which are stored in one transaction.
+// InvitationBatch is a request for several invitations, which are stored in one transaction.
 type Batch struct {
 	Requests []accounts.Request
 	Valid    time.Duration
 
-	// Run is a random name that all batches from one reading of a list share. A request's label then is its account, which gets
-	// no invitation while it has an open or a redeemed one.
+	// Run is a random ID that all batches from one run of a bulk invitation list share. If it is set, each request's label
+	// identifies an account, and an account with an open or redeemed invitation gets no new one.
 	Run string
 
-	// Recover issues nothing. It returns the invitations that an earlier call with these requests has issued.
+	// Recover makes the call issue nothing, and only return the invitations that an earlier call issued for these requests.
 	Recover bool
 }
 
-// Invited is the result of one request.
+// InvitationResult is the result of one request in an InvitationBatch.
 type Invited struct {
 	accounts.Invitation
-	Code    string // empty unless the invitation has the request's secret
+	Code    string // empty if the invitation was issued with a secret other than the request's
 	Refusal error
 }
 
-// Invite returns a result for each request. A refused request does not affect the others.
+// Invite issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
 func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	if b.Valid <= 0 {
 		return nil, grant.Errorf(vault.Invalid,
@@ -78,16 +78,17 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	return results, err
 }
 
-// checkedRequest is a request with what is known about it before the transaction.
+// checkedRequest is a request plus the results of the checks that run before the transaction.
 type checkedRequest struct {
 	accounts.Request
 	invalid error
-	missing string // one of its folders that the upstream lacks
+	missing string // a requested folder that the upstream lacks
 
-	wasInvited bool // by an earlier run of a list, so its folders are not checked
+	wasInvited bool // an earlier bulk run invited this account, so its folders are not checked
 }
 
-// checkFolders notes which folders the upstream lacks. It skips the accounts that will get no new invitation.
+// checkFolders sets the field missing of each request that names a folder which the upstream lacks. It skips the accounts that
+// will get no new invitation.
 func (ps *Set) checkFolders(ctx context.Context, b Batch, requests []checkedRequest) error {
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
@@ -149,7 +150,7 @@ func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
 
 var secretForm = regexp.MustCompile(`^[a-z0-9]{26,64}$`)
 
-// normalise validates a request, and returns it with its defaults, and with its folders as they are stored.
+// normalise validates a request, fills in its defaults, and converts its folders to their stored form.
 func (ps *Set) normalise(r accounts.Request, classes classNames) (accounts.Request, error) {
 	r.Secret = cmp.Or(r.Secret, rows.RandomName())
 	switch {
@@ -179,7 +180,8 @@ func (ps *Set) normalise(r accounts.Request, classes classNames) (accounts.Reque
 	return r, r.Profile.Check()
 }
 
-// classNames remembers the names of typed classes. A list repeats a few classes, and each lookup searches the whole vocabulary.
+// classNames caches the vocabulary's name for each data class that the operator typed. A bulk list repeats a few classes, and
+// each lookup searches the whole vocabulary.
 type classNames map[string]string
 
 func (c classNames) find(typed string) (string, error) {
@@ -215,7 +217,7 @@ func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accou
 	slices.Sort(f.Class)
 	f.Class = slices.Compact(f.Class)
 
-	// A wallet must be able to add the strand, since it learns of the folder only by using up the code.
+	// Check now that the strand will be valid, because a wallet learns of the folder only after it has used up the code.
 	strand := registry.Strand{ID: f.Strand, Provider: ps.Provider.ID, Path: rows.PlacePrefix,
 		Visibility: registry.Granted, Class: f.Class}
 	if _, err := registry.NewDisclosure(strand); err != nil {
@@ -224,8 +226,8 @@ func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accou
 	return f, nil
 }
 
-// findMissing asks the upstream for the folders of a request. Their names must match exactly, because a server that ignores
-// case would otherwise give one folder to two customers.
+// findMissing checks that the upstream has the folders of a request, and sets r.missing if not. The names must match exactly,
+// because a case-insensitive server would otherwise give one folder to two customers.
 func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest) error {
 	for _, folder := range r.Folders {
 		found, err := finder.Has(ctx, folder.Path+"/")
@@ -239,13 +241,13 @@ func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest
 	return nil
 }
 
-// Redeem gives a holder the folders of an invitation, either all or none. A repetition by the same holder returns those that
-// the holder still has.
+// Redeem atomically gives a holder all the folders of an invitation. If the same holder repeats the call, it returns the
+// invitation's folders that the holder still has.
 func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return redeemed, err
 	}
-	// A store that has gone back may show a used code as open, until the guard has replayed the journal.
+	// After a rollback, the store may show a used code as open until the guard has replayed the revocation journal.
 	if err := ps.Guard.ReadVerified(ctx, func() error { return nil }); err != nil {
 		return redeemed, err
 	}
@@ -275,7 +277,8 @@ func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Red
 	return redeemed, nil
 }
 
-// assignInvited gives each folder a place, under an id that is neither taken nor that of another place of the holder.
+// assignInvited assigns an invitation's folders to the holder. Each gets an ID that is neither in taken nor used by another of
+// the holder's folders.
 func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []accounts.Folder, taken []string) error {
 	a := t.Account(holder.ID)
 	holder.CopyKeysTo(&a)
@@ -292,7 +295,7 @@ func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []ac
 		taken = append(taken, id)
 
 		_, err := ps.assign(t, holder.ID, id, folder.Path)
-		if errors.Is(err, vault.Conflict) { // its text is for the provider, and may name another customer
+		if errors.Is(err, vault.Conflict) { // replace the message, which may name another customer
 			return grant.Errorf(vault.InvitationNeeded, "a folder of this invitation is no longer free: ask the provider for a new one")
 		}
 		if err != nil {
@@ -302,11 +305,11 @@ func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []ac
 	return nil
 }
 
-// invitedPlaces returns the holder's places that have these folders.
+// invitedFolders returns those of an invitation's folders that the holder currently has.
 func invitedPlaces(t *rows.Txn, holder registry.ID, folders []accounts.Folder) (all []vault.InvitedPlace) {
 	for _, folder := range folders {
 		path := folder.Path
-		t.Get(rows.PrefixFolderPath+folder.Path, &path) // replaces a mapped folder by its path
+		t.Get(rows.PrefixFolderPath+folder.Path, &path) // maps an upstream location to its path
 		if p, ok := t.PlaceOf(holder, path); ok {
 			all = append(all, vault.InvitedPlace{ID: p.ID, Path: p.Path, Class: folder.Class})
 		}

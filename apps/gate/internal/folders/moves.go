@@ -15,12 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Moves records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in its place, the
-// strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
-// for it.
+// Moves records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in the row of the strand's
+// folder. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout for it.
 //
-// The wallet asks the new vault for a place, and names the source (From) and the space needed (Room). It tells the old vault
-// the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
+// The wallet requests a folder from the new vault, and names the source (From) and the space needed (Room). It tells the old
+// vault the destination (To), and freezes the old folder, which then refuses writes. When the files are copied, it tells the new
 // vault that they have arrived. Cancel undoes To and the freeze.
 type Moves struct {
 	Store        rows.Store
@@ -72,8 +71,8 @@ func CheckMove(r vault.PlaceRequest) error {
 	return nil
 }
 
-// applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
-// move, if the holder's quota has room. Any such request unfreezes the place, because a holder who asks for a place is about to
+// applyRequest applies a holder's create-folder request to p, and stores p. If r.From is set, the folder becomes the destination
+// of a move, provided that the holder's quota has room. Any such request unfreezes the folder, because the holder is about to
 // write to it.
 func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
@@ -81,8 +80,8 @@ func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) 
 			return err
 		}
 
-		// The gate automatically removes a place that is not marked as used. Files that came from elsewhere than this move's
-		// source may have no other copy, so mark the place.
+		// The gate automatically removes a folder that is not marked as used. Files that did not come from this move's source may
+		// have no other copy, so mark the folder as used.
 		hadOtherSource := p.From != nil && *p.From != r.From
 		hasOwnFiles := p.From == nil && p.Usage.Files > 0
 		if hadOtherSource || hasOwnFiles {
@@ -99,7 +98,7 @@ func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) 
 	return nil
 }
 
-// checkRoom checks that a place can grow to the size of room. It reserves nothing.
+// checkRoom checks that a folder can grow to the size of room. It reserves nothing.
 func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 	if room.Largest > ms.MaxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
@@ -117,8 +116,8 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 	return err
 }
 
-// Step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
-// no write is acknowledged after the place is frozen.
+// Step applies one step of a move to an existing folder. It holds the holder's lock, as every write does when it commits, so no
+// write is acknowledged after the folder is frozen.
 func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
 		return vault.Place{}, err
@@ -148,32 +147,32 @@ func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, 
 	return holderView(&p, holder.Party), err
 }
 
-// allow refuses a step that starts a move or freezes its source, if the upstream has failed the gate's test. The steps that
-// unfreeze a place or end a move are always allowed.
+// allow refuses a step that starts a move or freezes its source, if the upstream has failed the gate's test. Steps that unfreeze
+// a folder or end a move are always allowed.
 func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End
 	if !ms.Upstream || r.From == none && r.To == none {
 		return nil
 	}
 
-	var place rows.Place
+	var folder rows.Place
 	err := ms.Store.View(ctx, func(t *rows.Txn) error {
 		for _, p := range t.PlacesOf(holder) {
 			if p.ID == id && p.Deleted == "" {
-				place = p
+				folder = p
 			}
 		}
 		return nil
 	})
-	unfreezes := r.To != none && !r.Freeze && place.Frozen
+	unfreezes := r.To != none && !r.Freeze && folder.Frozen
 	if err != nil || unfreezes {
 		return err
 	}
-	return ms.Folders.AllowMove(ctx, place.Path)
+	return ms.Folders.AllowMove(ctx, folder.Path)
 }
 
-// RemoveCopied deletes files that the holder's wallet has copied to another vault, also from a frozen place, and returns their
-// names. Without an upstream it deletes none, since they go into the trash with their place.
+// RemoveCopied deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
+// names. Without an upstream it deletes nothing, since the files go into the trash with their folder.
 func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
 	if len(r.Names) > vault.MaxCopied {
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
@@ -196,12 +195,12 @@ func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string
 	return r.Names, ms.Folders.RemoveCopied(ctx, p, r.Names)
 }
 
-// Writable checks that a target's place exists and is not frozen.
+// CheckWritable returns an error if a target's folder does not exist or is frozen.
 func (ms *Moves) Writable(ctx context.Context, at rows.Target) error {
 	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
 }
 
-// holderView returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
+// holderView returns the holder's view of a folder. The folder is ready once the holder's registry record lists its strand.
 func holderView(p *rows.Place, holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {

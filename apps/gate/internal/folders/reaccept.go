@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
-// voids the key's acceptances, and lookups then show no endpoint for those strands.
+// Reacceptor submits new acceptances for the vault's public strands after the provider has reported a signing key as stolen. That
+// report voids the key's acceptances, and lookups then show no endpoint for those strands.
 //
-// One pass visits all places. A place that fails, as when its holder's country is unreachable, gets a row under
-// rows.PrefixUnaccepted, and a second pass retries these.
+// One pass visits all folders. If a folder fails, as when its holder's country is unreachable, it gets a row under
+// rows.PrefixUnaccepted, and a second pass retries those rows.
 type Reacceptor struct {
 	Store     rows.Store
 	Parties   *lookups.Resolver
@@ -35,7 +35,7 @@ const (
 	reacceptWorkers = 8
 )
 
-// theftsOf returns a text that changes with each report of a stolen key, or "" if there was none.
+// theftsOf returns a hash that changes with each report of a stolen key, or "" if no key was reported.
 func theftsOf(ring registry.Keyring) string {
 	var thefts []string
 	for _, key := range ring {
@@ -49,7 +49,7 @@ func theftsOf(ring registry.Keyring) string {
 	return rows.Alias(thefts...)
 }
 
-// Passes returns the pass over all places, and the pass that retries its failures.
+// Passes returns the pass over all folders, and the pass that retries its failures.
 func (r *Reacceptor) Passes() []storewalk.Pass {
 	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []storewalk.Stage {
@@ -75,7 +75,7 @@ func (r *Reacceptor) Passes() []storewalk.Pass {
 	return []storewalk.Pass{all, failed}
 }
 
-// hold returns why the gate may not sign acceptances, as while it still has the stolen key.
+// hold returns the reason why the gate may not sign acceptances now, or nil. One reason is that it still uses the stolen key.
 func (r *Reacceptor) hold(ctx context.Context) error {
 	if err := r.Ownership.Hold(ctx); err != nil {
 		return err
@@ -107,14 +107,14 @@ func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
 	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
-		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise it was erased meanwhile
+		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise the folder was erased meanwhile
 			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil
 	})
 }
 
-// accept submits an acceptance for the place at a path, if it has a public strand without a valid one.
+// accept submits an acceptance for the folder at path, if its strand is public and has no valid acceptance.
 func (r *Reacceptor) accept(ctx context.Context, path string) error {
 	var p rows.Place
 	if found, err := r.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
@@ -129,7 +129,8 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 		return err
 	}
 
-	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
+	// A registry in another country does not know the provider's keys, so only a lookup in both countries shows which acceptances
+	// are void.
 	if holder.Home != r.Provider.ID.Country() {
 		both, err := r.Parties.FindWithProviders(ctx, p.Holder)
 		if err != nil {
@@ -140,7 +141,8 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns the lines for gate.Gate.Checks. own is the provider's record.
+// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. own is the provider's
+// record.
 func (r *Reacceptor) Warnings(ctx context.Context, own *lookups.Resolved) []string {
 	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {

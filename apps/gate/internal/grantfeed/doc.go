@@ -1,2 +1,2 @@
-// Package grantfeed tells companies of new receipts, and of file changes under their grants. Start reading at Feed.
+// Package grantfeed notifies companies of new receipts, and of file changes under their grants. Start reading at Feed.
 package grantfeed

@@ -17,11 +17,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Feed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
+// Feed serves the grant feed at GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
 //
-// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need
-// a registry, which a write must not wait for. So a write only marks the change, in a rows.PrefixUncounted row with the key
-// "<folder's path> <grant's name>" (rows/subscriptions.go). count later checks the grant, and adds the marks to its count.
+// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need a
+// registry, which a write must not wait for. So a write only records a pending change, in a rows.PrefixUncounted row with the key
+// "<folder's path> <grant's name>" (rows/subscriptions.go). The method count later checks the grant, and adds the pending changes
+// to the grant's total.
 type Feed struct {
 	Store  rows.Store
 	Guard  *rollback.Guard
@@ -30,7 +31,8 @@ type Feed struct {
 	Log    *slog.Logger
 }
 
-// CountMarked is the background task for one rows.PrefixUncounted row. After a failure the row stays, and CountAll retries it.
+// CountPending is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
+// kept, and CountAllPending retries it.
 func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
@@ -38,19 +40,19 @@ func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) 
 	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// CountAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
+// CountAllPending counts the pending changes that a crash, an outage or a repair of the store has left behind.
 func (nf *Feed) CountAll(ctx context.Context) error {
 	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
 }
 
-// count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
-// them for later if that cannot be decided now.
+// count adds the pending changes under key to the grant's total if the grant is valid, and drops them if it is not. If the
+// grant's validity cannot be decided now, it leaves them for later.
 func (nf *Feed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
 	a, refusal := nf.Access.Authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
 	reason := grant.ReasonOf(refusal)
-	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
+	if refusal != nil && reason == "" { // an internal error, not a decision on the grant
 		return refusal
 	}
 	undecided := reason == grant.Paused || reason == grant.PassportMoving || reason == grant.Unverifiable
@@ -76,10 +78,10 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 	})
 }
 
-// addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
-func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
-	t.Lock(string(grantee))
-	list := rows.PrefixChangeList + string(grantee)
+// addChanges adds n to a grant's total, and moves the grant to the end of its company's list of changes.
+func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n int64) {
+	t.Lock(string(company))
+	list := rows.PrefixChangeList + string(company)
 	var row rows.ChangeCount
 	if t.Get(rows.PrefixChangeCount+string(name), &row) {
 		t.Delete(list + "/" + row.Cursor)
@@ -88,11 +90,11 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n 
 	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
-	t.Notify(grantee)
+	t.Notify(company)
 }
 
-// Cursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
-// the cursor was issued. A cursor from GET dcann/receipts is valid too, and has only the first part.
+// Cursor holds a company's positions in its receipts and in its changes, and the store's last restore time as of when the cursor
+// was issued. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
 type Cursor struct{ receipt, change, restored string }
 
 var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
@@ -107,20 +109,21 @@ func ParseCursor(text string) (Cursor, error) {
 	return Cursor{m[1], m[2], m[3]}, nil
 }
 
-// maxChanges limits the changes in a page. A company stores them all before it fetches the next page, which may have a
-// revocation.
+// maxChanges limits the changes in a page. A company stores all of them before it fetches the next page, so a large page could
+// delay a revocation.
 const maxChanges = 100
 
-// List returns the page of a grantee's news that follows a cursor. After a loss the feed starts from the beginning, because
-// a client may then drop its copy. With shortRewind, it goes back only to the span that may be lost, if that is known.
-func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
-	receipts := rows.PrefixReceipt + string(grantee)
-	changed := rows.PrefixChangeList + string(grantee)
+// List returns the page of a company's grant feed that follows a cursor. If the store has lost writes since the cursor was
+// issued, the feed restarts from the beginning, because a client may then drop its copy. With shortRewind, it rewinds only to the
+// start of the lost period, if that is known.
+func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
+	receipts := rows.PrefixReceipt + string(company)
+	changed := rows.PrefixChangeList + string(company)
 	read := func(t *rows.Txn) error {
 		cursor := after
 		restored := strconv.FormatInt(nf.Guard.LastRestore(), 10)
 		var newest int64
-		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
+		t.Get(changed+"~", &newest) // this row holds the time of the list's last entry
 
 		restoredSince := cursor.restored != "" && cursor.restored != restored
 		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
@@ -129,14 +132,14 @@ func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, sho
 
 		switch {
 		case restoredSince && shortRewind:
-			cursor = rewind(t, grantee, cursor, receiptLost)
+			cursor = rewind(t, company, cursor, receiptLost)
 			cursor.change = min(cursor.change, rows.TimeKey(time.UnixMicro(newest)))
 		case n.Reset:
 			cursor = Cursor{}
 		}
 
-		// Clients take a page with Reset for the beginning of each grant's receipts, and would report gaps. So a page that
-		// goes back only part of the way has nothing but the cursor.
+		// Clients assume that a page with Reset starts at each grant's first receipt, and would report gaps otherwise. So after a
+		// partial rewind, return only the new cursor.
 		if n.Reset && cursor.receipt != "" {
 			n.Next = cursor.receipt + "." + cursor.change + "." + restored
 			n.More = true
@@ -165,12 +168,13 @@ func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, sho
 	return n, err
 }
 
-// clockMargin is how far the clock that dates receipts after a restore may be behind the one that dated the lost span.
+// clockMargin allows for clock skew: the clock that timestamps receipts after a restore may be this far behind the clock that
+// timestamped the lost period.
 const clockMargin = time.Minute
 
-// rewind moves a cursor from before a restore back to the last receipt before the span that the store has lost since. The
-// cursor must name a receipt that exists, or the next page would be a Reset too.
-func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor {
+// rewind moves a cursor that predates a restore back to the last receipt before the period of lost writes. The result must name
+// an existing receipt, or the next page would be a Reset too.
+func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
 	from, lost := rollback.ReadHistory(t).LostAfter(known)
 	if !lost && !receiptLost {
@@ -182,8 +186,8 @@ func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor
 		from = time.UnixMicro(storeRow.Migrated).Unix()
 	}
 
-	// The restore that the cursor knows may itself be lost. If it used an older backup than this store did, the grantee has
-	// never seen some older receipts.
+	// The restore recorded in the cursor may itself have been lost. If it used an older backup than this store did, the company
+	// has never seen some older receipts, so start from the beginning.
 	if receiptLost && from <= known {
 		return Cursor{}
 	}
@@ -194,7 +198,7 @@ func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor
 	}
 
 	back := Cursor{change: min(c.change, rows.TimeKey(start))}
-	if last := grants.ReceiptsBefore(t, grantee, start.UnixMicro(), 1); len(last) > 0 {
+	if last := grants.ReceiptsBefore(t, company, start.UnixMicro(), 1); len(last) > 0 {
 		back.receipt = min(c.receipt, last[0].Key)
 	}
 	return back

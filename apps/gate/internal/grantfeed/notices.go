@@ -25,14 +25,14 @@ const (
 	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
 	noticeTimeout        = 10 * time.Second       // for one request
 	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
-	day                  = 24 * time.Hour         // how long a notice is retried, and how long a 404 counts
-	maxConcurrentNotices = 256                    // concurrent requests
-	maxSkipped           = 100_000                // addresses in skipUntil
+	day                  = 24 * time.Hour         // how long a notice is retried, and how long a 404 suspends notices
+	maxConcurrentNotices = 256
+	maxSkipped           = 100_000 // the maximum number of addresses in skipUntil
 )
 
-// Notifier posts a notice to a company when the gate has news for it, such as a revocation (apps/DESIGN.md, section 7).
-// The notice names only the provider, and the company then fetches the news. The notifier keeps nothing in the store, so a
-// restart loses the queued notices. Companies also poll, which covers that case.
+// Notifier posts a notice to a company when its grant feed has new events, such as a revocation (apps/DESIGN.md, section 7). The
+// notice names only the provider, and the company then fetches the feed. The notifier keeps nothing in the store, so a restart
+// loses the queued notices. Companies also poll, which covers that case.
 type Notifier struct {
 	record   func(context.Context, registry.ID) grant.Party
 	provider registry.ID
@@ -44,7 +44,7 @@ type Notifier struct {
 	skipUntil     bounded.Map[string, time.Time] // by address: no notices until this time, after a 404
 }
 
-// NotifierOptions are the settings of a notifier.
+// NotifierOptions configures a Notifier.
 type NotifierOptions struct {
 	Provider  registry.ID
 	Transport http.RoundTripper // gate.Config.NoticeTransport
@@ -52,7 +52,8 @@ type NotifierOptions struct {
 	Log       *slog.Logger
 }
 
-// NewNotifier returns a notifier that finds a company's domain with record. The caller must call Close.
+// NewNotifier returns a notifier. It calls record to look up a company's registry record, which has the company's domain. The
+// caller must call Close.
 func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) grant.Party) *Notifier {
 	return &Notifier{
 		record:    record,
@@ -66,19 +67,18 @@ func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) gr
 	}
 }
 
-// Close frees the notifier's connections.
+// Close closes the notifier's idle connections.
 func (n *Notifier) Close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
 }
 
-// Deliver sends a notice to a company, and retries with exponential backoff for a day. The channel news signals that there
-// is more to tell. A signal restarts the day and cuts the backoff short, so a company that is back up learns of the next
-// revocation at once.
-func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan struct{}) {
+// Deliver sends a notice to a company, and retries with exponential backoff for a day. A signal on newEvents restarts that day
+// and cuts the backoff short, so a company that is back up learns of the next revocation at once.
+func (n *Notifier) Deliver(ctx context.Context, company string, newEvents <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
 		select {
-		case <-news: // this attempt covers the news
+		case <-newEvents: // this attempt also covers the new event
 			until = n.now().Add(day)
 		default:
 		}
@@ -93,13 +93,13 @@ func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan stru
 			return
 		}
 
-		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
+		// Always wait as long as the company's Retry-After demands. Only the rest of the backoff can be cut short.
 		minPause := min(max(retryAfter, time.Second), longestRetry)
 		if !timeutil.Sleep(ctx, minPause) {
 			return
 		}
 		select {
-		case <-news:
+		case <-newEvents:
 			until = n.now().Add(day)
 		case <-time.After(pause - minPause):
 		case <-ctx.Done():

@@ -23,8 +23,7 @@ import (
 
 const frenchShop = "did:dcann:fr:shop"
 
-// notifierFor returns a notifier for which every company has this domain and status. A notice is the POST with which a gate
-// tells a company to poll its change feed.
+// notifierFor returns a notifier whose registry lookups give every company this domain and status.
 func notifierFor(domain string, orgStatus registry.OrgStatus, transport http.RoundTripper) *Notifier {
 	c := NotifierOptions{
 		Provider:  "did:dcann:fr:vault",
@@ -37,7 +36,7 @@ func notifierFor(domain string, orgStatus registry.OrgStatus, transport http.Rou
 	})
 }
 
-// fakeDomain answers notices without a network, so that a day passes at once.
+// fakeDomain is an in-memory transport that responds to notices, so that tests can run on virtual time.
 type fakeDomain struct {
 	mu     sync.Mutex
 	status int
@@ -52,13 +51,13 @@ func (d *fakeDomain) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: d.status, Header: d.header, Body: http.NoBody}, nil
 }
 
-// Events that follow closely on a notice share the next one. A failed notice is retried with a growing pause, for a day.
+// Events that closely follow a notice are coalesced into the next one. A failed notice is retried with backoff for a day.
 func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	type step struct {
 		status int // the company's response from now on
-		news   int // events that happen now
+		news   int // the number of events to trigger now
 		wait   time.Duration
-		posts  int // notices wanted during the wait
+		posts  int // the number of notices expected during the wait
 	}
 
 	const instant = time.Millisecond
@@ -138,7 +137,8 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	}
 }
 
-// A company chooses its own domain, so the gate posts no notice to a local address, or to a domain that is not proved.
+// A company chooses its own domain, so the gate posts no notice to a local address, or to a domain that no accreditation has
+// verified.
 func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("got a notice, want none") }))

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file checks requests against grants. In a grant, a holder allows a company (the grantee) to use some strands of their
-// data. Each strand is stored in a folder, called a place, which the grant names by its path. A grant is valid only while
-// the registries prove the records of holder, grantee and provider.
+// This file checks requests against grants. In a grant, a holder allows a company to use some strands of their data. Each strand
+// is stored in a folder, which the grant names by its path. A grant is valid only while the registries prove the records of
+// holder, company and provider.
 
 // Checker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
@@ -33,9 +33,9 @@ type Checker struct {
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
 	ReadOnly rows.ReadOnly
-	Held     atomic.Pointer[error] // if it is set, every access fails with it
+	Held     atomic.Pointer[error] // if set, every access fails with this error
 
-	reads singleflight.Group // by grant: the read whose receipt is being signed
+	reads singleflight.Group // keyed by grant, so that parallel reads share one signature
 }
 
 // Access is a request that has passed grant.Check, with the row and the facts that the check used.
@@ -45,8 +45,8 @@ type Access struct {
 	Facts grant.Facts
 }
 
-// Authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty
-// action checks only that the grant is valid. key is the key with which the client got its token.
+// Authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty action
+// checks only that the grant is valid. key is the public key with which the client obtained its token.
 func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
 	if held := ac.Held.Load(); held != nil {
@@ -76,7 +76,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 		// one of them.
 		switch p := (rows.Place{}); {
 		case holder.Blocked: // no strands, so the check fails
-		case content.LinksAlone(): // the grant names no path, so a strand of any place will do
+		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
 			p = t.AllPlaces(content.Iss)
 			f.Strands = p.GrantStrands()
 		case rows.GetCached(t, rows.PrefixPlace+f.Path, &p) && p.BelongsTo(content.Iss):
@@ -100,8 +100,8 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 	f.Provider = provider.WithMaxAge(maxAge, f.Now)
 	f.Holder = ac.Parties.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
 	if !content.Open() {
-		grantee := ac.Parties.Get(ctx, content.Grantee.ID)
-		f.Grantee = ac.Parties.AtEpoch(ctx, grantee, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
+		company := ac.Parties.Get(ctx, content.Grantee.ID)
+		f.Grantee = ac.Parties.AtEpoch(ctx, company, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)
@@ -112,7 +112,7 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// PathContaining returns a choose function for Authorize that picks the path in which route lies.
+// PathContaining returns a choose function for Authorize that picks the grant path that contains route.
 func PathContaining(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
@@ -124,14 +124,14 @@ func PathContaining(route string) func([]string) string {
 	}
 }
 
-// ErrNoToken is the answer to a request that has no token, and that no open grant allows.
+// ErrNoToken is returned for a request that has no token, unless an open grant (a grant to anyone) allows it.
 var ErrNoToken = grant.Errorf(vault.Unauthorised,
 	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)
 
 // maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 
-// AuthorizeOpen finds an open grant that allows reading the route without a token.
+// AuthorizeOpen finds an open grant (a grant to anyone) that allows reading the route without a token.
 func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, error) {
 	var open []rows.KeyValue[rows.Raw]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
@@ -171,12 +171,12 @@ func (ac *Checker) Recheck(t *rows.Txn, a *Access) error {
 	return grant.Check(&a.Row.Content, &a.Facts)
 }
 
-// Presign signs the receipt of an access before its transaction, for rows.Txn.Presigned.
+// Presign signs an access's receipt before the transaction starts. The caller passes the result in rows.Txn.Presigned.
 func (ac *Checker) Presign(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return ac.Receipts.presign(a.Name, &a.Row, c)
 }
 
-// Record counts a new access, and returns its receipt.
+// RecordAccess counts a new access under the grant, and stores and returns its receipt.
 func (ac *Checker) Record(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
 	accesses := a.Facts.Accesses.Add(a.Facts.Action, a.Row.Content.Frequency, a.Facts.Now)
 	t.Put(a.accessesKey(), accesses)
@@ -184,11 +184,11 @@ func (ac *Checker) Record(t *rows.Txn, a *Access, c grant.ReceiptContent) (strin
 	return ac.Receipts.add(t, a.Name, &a.Row, c)
 }
 
-// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does
-// nothing while such an access is under way (Accesses.Reading).
+// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does nothing
+// while such an access is in progress (Accesses.Reading).
 //
-// Of the parallel reads under one grant, one at a time signs. The others then find its receipt, or sign the next one in the
-// chain if they read another strand.
+// Parallel reads under one grant sign one at a time. The waiting reads then reuse that receipt or, if they read another strand,
+// sign the next receipt in the chain.
 func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 	for !a.Facts.Accesses.Reading(ac.Now()) {
 		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
@@ -211,14 +211,14 @@ func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 	return nil
 }
 
-// refresh repeats the check with the rows as they are now.
+// refresh repeats the check against the current rows.
 func (ac *Checker) refresh(ctx context.Context, a *Access) error {
 	return ac.Guard.ReadVerified(ctx, func() error {
 		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.Recheck(t, a) })
 	})
 }
 
-// storeReceiptTimeout limits the commit of a receipt whose reader may have gone.
+// storeReceiptTimeout limits the commit of a read's receipt, which continues even if the client disconnects.
 const storeReceiptTimeout = 30 * time.Second
 
 // signRead signs and stores the receipt of a read, unless another read has just done so. It signs before it takes the
@@ -234,7 +234,7 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 		return err
 	}
 
-	// Other reads may wait for this receipt, so it is stored even if its own reader has gone.
+	// Other reads may be waiting for this receipt, so store it even if this request is cancelled.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeReceiptTimeout)
 	defer cancel()
 	return ac.Store.Update(ctx, a.Row.Content.Iss, func(t *rows.Txn) error {
@@ -247,8 +247,8 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// TransferChecks returns two checks for a running transfer: a cheap one for whether the grant has ended, and the full one.
-// Both read the store, so they see changes made by other gates.
+// TransferChecks returns two checks to repeat during a long transfer: ended cheaply checks whether the grant has ended, and
+// allowed runs the full authorisation. Both read the store, so they see changes made by other gates.
 func (ac *Checker) TransferChecks(ctx context.Context, a *Access) (ended, allowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path

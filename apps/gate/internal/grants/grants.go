@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A grant is a holder's signed permission for a company, the grantee, or for anyone (an open grant). It covers strands of
-// the holder's data, and names each by the path of its place, the strand's folder in this vault. A grant for "links alone"
-// shows only links, and names no place. The gate signs a receipt for each event of a grant.
+// A holder signs a grant for one company, or for anyone (an open grant). It covers strands of the holder's data, and names each
+// by the path of the strand's folder in this vault. A grant for "links alone" shares only identity links, and names no folder.
+// The gate signs a receipt for each event of a grant.
 
 // Set manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
 type Set struct {
 	Store     rows.Store
-	Exclusive bool // no other gate can have the store open
+	Exclusive bool // true if no other gate can share the store
 	Guard     *rollback.Guard
 	Parties   *lookups.Resolver
 	Provider  *lookups.Provider
@@ -35,8 +35,8 @@ type Set struct {
 
 // Limits bound the grants of one passport.
 type Limits struct {
-	Grants   int64 // live ones
-	Deposits int64 // per day
+	Grants   int64 // the maximum number of live grants
+	Deposits int64 // the maximum number of new grants per day
 }
 
 // Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
@@ -57,10 +57,10 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.R
 		return "", false, err
 	}
 
-	var grantee *lookups.Resolved
+	var company *lookups.Resolved
 	var presigned *grant.Receipt
 	if !known {
-		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
+		row.Deposit, company, err = gs.checkDeposit(ctx, from, holder, g)
 		if err != nil {
 			return "", false, err
 		}
@@ -76,16 +76,16 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.R
 		if known {
 			receipt, err = gs.confirm(t, g, row)
 		} else {
-			receipt, err = gs.add(t, g, row.Deposit, holder, grantee)
+			receipt, err = gs.add(t, g, row.Deposit, holder, company)
 		}
 		return err
 	})
 	return receipt, known, err
 }
 
-// checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
+// checkDeposit validates a new grant. It returns the company's record, or nil for an open grant.
 func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *lookups.Resolved,
-	g *grant.Grant) (d grant.Deposit, grantee *lookups.Resolved, _ error) {
+	g *grant.Grant) (d grant.Deposit, company *lookups.Resolved, _ error) {
 	now := gs.Now()
 	key, err := g.Verify(holder.Record)
 	switch {
@@ -112,11 +112,11 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.WithMaxAge(lookups.MaxProofAge, now)}
 
-	// check runs grant.Check for each place, with the grantee's record from resolve.
+	// check runs grant.Check for each folder, and uses resolve to get the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.Resolved) error {
 		if !g.Open() {
-			grantee = gs.Parties.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
-			f.Grantee = grantee.WithMaxAge(lookups.MaxProofAge, now)
+			company = gs.Parties.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
+			f.Grantee = company.WithMaxAge(lookups.MaxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
@@ -129,13 +129,13 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 	}
 
 	err = check(gs.Parties.Get)
-	if err != nil && gs.Parties.MayLookUp(from) { // the wallet may have seen a newer record of the grantee
+	if err != nil && gs.Parties.MayLookUp(from) { // the wallet may have seen a newer record of the company
 		err = check(gs.Parties.GetFresh)
 	}
-	return f.Deposit, grantee, err
+	return f.Deposit, company, err
 }
 
-// checkPredecessor refuses a late successor of one of the holder's grants at this vault.
+// checkPredecessor rejects g if it replaces one of the holder's grants at this vault, but was issued after that grant expired.
 func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 	if g.Replaces == "" {
 		return nil
@@ -148,7 +148,7 @@ func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 	return checkInTime(&g.Content, &old.Content)
 }
 
-// grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
+// grantedFolders returns the folders that a grant covers. Each must be the holder's, and have a strand in the holder's record.
 func (gs *Set) grantedPlaces(ctx context.Context, holder *lookups.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
@@ -172,7 +172,7 @@ func (gs *Set) grantedPlaces(ctx context.Context, holder *lookups.Resolved, g *g
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *lookups.Resolved) (string, error) {
+func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company *lookups.Resolved) (string, error) {
 	name := string(g.Name)
 	a := t.Account(holder.ID)
 	l := gs.Limits
@@ -198,14 +198,14 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee
 		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
 	}
 
-	// Update the places, and add the grant to the indexes.
+	// Update the folders, and add the grant to the indexes.
 	for _, path := range g.Paths {
 		p, ok := t.PlaceOf(holder.ID, path)
 		if !ok {
 			return "", rows.ErrNotYours
 		}
 
-		// A place that was never used is removed automatically.
+		// Mark the folder as used, because unused folders are removed automatically.
 		if !p.Used {
 			p.Used = true
 			t.Put(rows.PrefixPlace+path, p)
@@ -227,11 +227,11 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
 	holder.CopyKeysTo(&a)
 	t.PutAccount(holder.ID, a)
-	if grantee != nil {
-		t.Lock(string(grantee.ID))
-		granteeAccount := t.Account(grantee.ID)
-		grantee.CopyKeysTo(&granteeAccount)
-		t.PutAccount(grantee.ID, granteeAccount)
+	if company != nil {
+		t.Lock(string(company.ID))
+		companyAccount := t.Account(company.ID)
+		company.CopyKeysTo(&companyAccount)
+		t.PutAccount(company.ID, companyAccount)
 	}
 
 	t.Put(rows.PrefixHolderGrant+string(holder.ID)+"/"+name, true)
@@ -256,16 +256,16 @@ func (gs *Set) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	return old.IsLive() && g.Succeeds(g.Replaces, &old.Content) == nil
 }
 
-// confirm answers a repeated deposit with the first receipt.
+// confirm handles a repeated deposit, and returns the grant's first receipt.
 //
-// It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup,
-// or after a rollback (a loss of commits). By depositing the grant again, the holder shows that it still stands.
+// It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup, or
+// after a rollback (a loss of commits). By depositing the grant again, the holder confirms that it is not revoked.
 func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
 	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
 		row.Deposit.Stopped = ""
 		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
-	if gs.Guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
+	if gs.Guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback's pause is not in the row
 		if err := gs.Receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}
@@ -280,7 +280,7 @@ func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, err
 	return signed.Granted, grant.CheckScope(&g.Content, &f)
 }
 
-// List returns a page of a holder's grants, and the cursor of the next one.
+// List returns a page of a holder's grants, and the cursor for the next page.
 func (gs *Set) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
 	const maxItems = 500
 	for _, e := range rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {

@@ -18,8 +18,8 @@ import (
 // Receipts signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
 // revocation. The receipts of one grant form a hash chain with consecutive numbers.
 //
-// Each receipt goes into the lists of both parties: the holder who gave the grant, and the grantee, the company that got it.
-// In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
+// Each receipt goes into the lists of both parties: the holder and the company. In a list, a receipt's key is its cursor: a time
+// in microseconds, in hexadecimal.
 type Receipts struct {
 	Store    rows.Store
 	Provider *lookups.Provider
@@ -27,8 +27,8 @@ type Receipts struct {
 	Guard    *rollback.Guard
 }
 
-// add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
-// grant's row. The caller holds the holder's lock, and add takes the grantee's.
+// add signs a grant's next receipt, appends it to the holder's and the company's lists, and stores the grant's row. The caller
+// holds the holder's lock, and add takes the company's.
 func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
 	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
@@ -53,13 +53,13 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 	if row.Content.Iss != "" { // otherwise the holder was erased
 		listReceipt(t, row.Content.Iss, text, now)
 	}
-	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
+	if !row.Content.Open() { // an open grant is for everybody, so it names no company
 		t.Lock(string(row.Content.Grantee.ID))
 		listReceipt(t, row.Content.Grantee.ID, text, now)
 
 		// A company gets no notice of its own actions.
-		byGrantee := t.Actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
-		if !byGrantee {
+		byCompany := t.Actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
+		if !byCompany {
 			t.Notify(row.Content.Grantee.ID)
 		}
 	}
@@ -72,10 +72,11 @@ func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptCon
 	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }
 
-// maxPresignedAge is how much older than its transaction a receipt may be, in seconds.
+// maxPresignedAge is how many seconds before its transaction a receipt may have been signed.
 const maxPresignedAge = 10
 
-// canStandFor reports whether a presigned receipt, which may be nil, differs from c only by the time that signing took.
+// canStandFor reports whether a presigned receipt, which may be nil, can be used for c. They must be equal, except that the
+// presigned receipt may be up to maxPresignedAge older.
 func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 	if presigned == nil {
 		return false
@@ -86,7 +87,7 @@ func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 	return age >= 0 && age <= maxPresignedAge && presigned.ReceiptContent == c
 }
 
-// ErrCannotSign is the answer while the provider's hardware module is down.
+// ErrCannotSign is returned when a receipt cannot be signed because the provider's hardware security module is down.
 var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
 	RetryAfter: 5 * time.Second}
 
@@ -102,8 +103,8 @@ func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.G
 		return nil
 	}
 
-	// Holder and grantee may have receipts that the store has lost, so the next numbers may be taken. Continue at the time
-	// of the restore in milliseconds, which is far beyond any number used before.
+	// The holder and the company may have receipts that the store has lost, so the next sequence numbers may already be used.
+	// Jump to the time of the restore in milliseconds, which is far beyond any earlier number.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
 	return err
@@ -144,7 +145,7 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([
 	return rows.Page[string](ctx, rl.Store, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
 }
 
-// AfterAllTimes is the greatest possible result of rows.TimeKey.
+// MaxTimeKey is the greatest possible result of rows.TimeKey.
 const AfterAllTimes = "ffffffffffffff"
 
 // ReceiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.

@@ -14,33 +14,34 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file decides what it means for grants when the provider removes a place or erases a customer.
+// This file decides how grants end when the provider removes a folder or erases a customer.
 //
-// A holder who has left this vault while it was down has given her grants successors elsewhere. A revocation would make
-// their companies delete data that is still shared, and her wallet would revoke the successors. Only her passport shows
-// whether she has left, so nothing is revoked without a fresh proof of it.
+// A holder may have moved to another vault while this one was down, and replaced their grants with successors there. Revoking the
+// old grants would make the companies delete data that is still shared, and make the wallet revoke the successors. Only the
+// passport shows whether the holder has moved, so nothing is revoked without a fresh proof of it.
 
 // removalLookupTimeout limits how long a removal waits for the holder's registry.
 const removalLookupTimeout = 5 * time.Second
 
-// AllPlaces is the path that stands for each place of a holder.
+// AllFolders is a pseudo path that selects all of a holder's folders.
 const AllPlaces = ""
 
 var (
-	// ErrUndecided says that no grant was ended, because the holder's passport could not be proved.
+	// ErrUndecided means that no grant was ended, because the registry gave no fresh proof of the holder's passport. Without that
+	// proof the gate cannot decide whether to revoke the grants or only stop them.
 	ErrUndecided = errors.New("only a fresh proof of the passport shows whether the customer has moved their grants to another vault")
 
-	// ErrSilentRegistry is an ErrUndecided that has cost the whole timeout.
+	// ErrRegistryTimeout is an ErrUndecided for a lookup that timed out.
 	ErrSilentRegistry = fmt.Errorf("%w, and its registry does not respond", ErrUndecided)
 
-	// errUnusableResponse is an ErrUndecided that is no outage, so waiting may never help.
+	// errUnusableResponse is an ErrUndecided caused by a bad response rather than an outage, so a retry may never succeed.
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndForProvider ends a holder's live grants on the place at path, or on AllPlaces, before the provider removes that. It
-// revokes a grant if the passport lists the removed strand or is gone. Otherwise the holder has left, and the grant only
-// stops with grant.StrandGone, once none of its strands is left here. The error may be ErrUndecided, but with AllPlaces
-// only during an outage of the registry.
+// EndForProvider ends a holder's live grants before the provider removes the folder at path, or AllFolders. It revokes a grant if
+// the passport still lists the removed strand, or if the passport is gone. Otherwise the holder has moved away, and the grant is
+// only stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be ErrUndecided; with
+// AllFolders, that happens only during a registry outage.
 func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
@@ -49,11 +50,11 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 
 	record, err := gs.proveHolder(ctx, holder)
 	if errors.Is(err, errUnusableResponse) && path == AllPlaces {
-		record = new(registry.Record) // no proof may ever come, and an erase must end: stop the grants as if she had left
+		record = new(registry.Record) // an erasure must finish, so stop the grants as if the holder had moved
 	} else if err != nil {
 		return err
 	}
-	if err := gs.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+	if err := gs.Provider.RequireIdentity(ctx); err != nil { // receipts need the ID of the gate's key
 		return err
 	}
 
@@ -69,7 +70,7 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 	return nil
 }
 
-// RevokeAll revokes the live grants on the place at path, which its holder deletes.
+// RevokeAll revokes the live grants that cover the folder at path. It is called when the holder deletes that folder.
 func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil {
@@ -93,7 +94,8 @@ func (gs *Set) revokeOne(ctx context.Context, name grant.Name) error {
 	return err
 }
 
-// HasLive reports whether a holder has a live grant that has not expired by now. The journal records no expiry.
+// HasLive reports whether a holder has a live grant that is unexpired at now. It checks the expiry itself, because the revocation
+// journal does not record expiries.
 func HasLive(ctx context.Context, s rows.Store, holder registry.ID, now time.Time) (bool, error) {
 	live, err := liveOn(ctx, s, holder, AllPlaces)
 	return slices.ContainsFunc(live, func(g liveGrant) bool { return now.Unix() < g.exp }), err
@@ -104,7 +106,7 @@ type liveGrant struct {
 	exp  int64
 }
 
-// liveOn returns a holder's live grants that cover the place at path.
+// liveOn returns a holder's live grants that cover the folder at path.
 func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) (live []liveGrant, _ error) {
 	err := rows.Each(ctx, s, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
 		var row rows.Grant
@@ -132,7 +134,7 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	}
 
 	switch err := lookups.RequireProved(p.Party); {
-	case p.Missing: // a node that has caught up proves its absence, as after the registry has lost it in a restore
+	case p.Missing: // an up-to-date node proves the passport absent, as after a registry restore
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrSilentRegistry
@@ -146,8 +148,8 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has left the removed places of a grant. If she has left all of its places, it stops
-// the grant permanently. record is nil if the passport is gone.
+// stopIfLeft reports whether the holder has moved away the strands that a grant covers in the removed folder. If the holder has
+// moved all of the grant's strands, it stops the grant permanently. record is nil if the passport is gone.
 func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {
@@ -174,7 +176,8 @@ func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Na
 	return hasLeft, err
 }
 
-// listsStrand reports whether a passport's record has the grant's strand at path. With AllPlaces, any of its strands will do.
+// listsStrand reports whether a passport's record lists the grant's strand at path. With AllFolders, any of the grant's strands
+// qualifies.
 func listsStrand(t *rows.Txn, record *registry.Record, g *grant.Content, path string) bool {
 	if g.LinksAlone() {
 		all := t.AllPlaces(g.Iss)

@@ -15,22 +15,22 @@ import (
 // Retention removes old grants with their receipts: those of erased customers, and those that expired more than
 // gate.Config.KeepGrants ago.
 //
-// A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
+// A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept a chain
 // that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
 //
-// When a customer is erased, each grant is stripped down to what prevents its reuse. A row under rows.PrefixStripped then says
-// when retention is to look at that grant again.
+// When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
+// then records when retention should revisit that grant.
 type Retention struct {
 	Store rows.Store
-	Now   func() time.Time // parties.Provider.EarliestNow
+	Now   func() time.Time // lookups.Provider.EarliestNow
 	Keep  time.Duration    // gate.Config.KeepGrants
 }
 
-// retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its
-// holders and grantees once.
+// retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its holders and
+// companies once.
 const retentionBatch = 20_000
 
-// oldGrant is what drop needs to know of a grant.
+// oldGrant holds the fields of a grant that drop needs.
 type oldGrant struct {
 	holder, grantee registry.ID // either may be empty
 	expires         int64
@@ -45,7 +45,7 @@ func (rt *Retention) Stages() []storewalk.Stage {
 	return stages
 }
 
-// oldStripped returns the grant of an erased customer, and whether it is due.
+// oldStripped returns the erased customer's grant that e refers to, and whether it is due for removal.
 func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
 	var until int64
 	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
@@ -55,9 +55,9 @@ func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw])
 	return row, true, err
 }
 
-// longExpired returns the grant in a row, and whether it expired long ago.
+// longExpired decodes the grant in a row, and reports whether it expired at least rt.Keep ago.
 func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
-	// Skip a row of accesses, or a damaged one.
+	// Skip access rows and damaged rows.
 	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
 		return row, false, nil
 	}
@@ -65,7 +65,7 @@ func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.Keep, nil
 }
 
-// dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
+// dropOld returns a stage that walks the rows with a prefix, and removes, in batches, the grants that examine reports as old.
 func (rt *Retention) dropOld(prefix string,
 	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) storewalk.Stage {
 	return func(ctx context.Context, done string, step storewalk.StepFunc) error {
@@ -83,7 +83,7 @@ func (rt *Retention) dropOld(prefix string,
 			return nil
 		})
 
-		// The position stays before the first grant of the batch, until the batch is removed.
+		// Do not advance the saved position past the batch's first grant until the batch is removed.
 		pace := func() error { return step(done, 1) }
 		err := collect(ctx, done, func(after string, items int) error {
 			if len(batch) >= retentionBatch {
@@ -104,9 +104,9 @@ func (rt *Retention) dropOld(prefix string,
 	}
 }
 
-// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of
-// a listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
-// interrupted one. It calls pace for each receipt that it reads.
+// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of a
+// listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an interrupted
+// removal. It calls pace for each receipt that it reads.
 func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
@@ -162,7 +162,7 @@ func (rt *Retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 // schedules another visit. Without that row, somebody could upload the signed grant to the gate again, and undo its
 // revocation.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
-	// Delete the count of file changes that a subscribed grantee was shown.
+	// Delete the grant's count of file changes from the company's grant feed.
 	if c := (rows.ChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
 		t.Delete(rows.PrefixChangeList + string(g.grantee) + "/" + c.Cursor)
 		t.Delete(rows.PrefixChangeCount + name)

@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file ends grants. An ending is a revocation, or a replacement with a successor grant, and it is final. The gate
-// answers it with a signed receipt, and also writes it to the journal, a file outside the store that survives a restore. A
-// grant that merely expires is only marked as expired.
+// This file ends grants. An ending is a revocation, or a replacement with a successor grant, and it is final. The gate responds
+// with a signed receipt, and also writes the ending to the revocation journal, which survives a restore. A grant that merely
+// expires is only marked as expired.
 
-// Revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
-// name a successor. asHolder says that the client has a holder's token.
+// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, ending must name a
+// successor. asHolder means that the client has a holder's token.
 func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
@@ -42,13 +42,14 @@ func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, endin
 		}
 	}
 
-	// The first attempt ends the grant. But the grantee learns of that only by the receipt, which a busy signer may refuse.
+	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
+	// the ending only from the receipt.
 	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.On(errEndedUnsigned)}
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 
-// commitAgain rewrites the row of an ended grant in a shared store. PostgreSQL shows a commit that has timed out although
-// its synchronous standby lacks it, and only another write waits for that standby.
+// commitAgain rewrites the row of an ended grant in a shared store, to make sure that it is replicated. After a commit times out,
+// PostgreSQL shows its data even if the synchronous standby lacks it, and only another write waits for that standby.
 func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
 	if gs.Exclusive {
 		return nil
@@ -62,7 +63,7 @@ func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry
 	})
 }
 
-// checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
+// checkSuccessor validates the grant that replaces old. A successor at another vault is left for the company to check.
 func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
@@ -98,14 +99,14 @@ func checkInTime(next, old *grant.Content) error {
 	return nil
 }
 
-// End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
+// End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
 // signed with a key that is no longer valid.
 func (gs *Set) End(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like End. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
-// grantee no notice of the ending.
+// endFor is like End. actor is the client that requested the ending, or empty. If actor is the grant's company, the gate sends it
+// no notice of the ending.
 func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
@@ -123,7 +124,7 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.End
 	if err != nil {
 		return signed.Ended, err
 	}
-	// signed.Ended is the final receipt. If there is one, the grant has ended before.
+	// signed.Ended is the final receipt, so if it is set, the grant has already ended.
 	if signed.Ended != "" {
 		holderErased := row.Content.Iss == ""
 		if holderErased || !gs.needsResigning(ctx, signed.Ended) {
@@ -151,12 +152,12 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.End
 	return receipt, err
 }
 
-// errEndedUnsigned says that a grant has ended at all gates, and that only its receipt is missing.
+// errEndedUnsigned means that a grant has ended at all gates, and only its receipt is missing.
 var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 	Detail: "the vault has recorded that the grant has ended, but cannot sign the receipt now: try again later"}
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
-// the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
+// the receipt to sign again. If the signer is down, the grant still ends, and a job signs the receipt later.
 func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit

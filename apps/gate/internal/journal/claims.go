@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file records and replays the claims (rows.Claim) on folders at an upstream. A claim's entry has the kind EntryCancel,
-// and a subject that matches no row, so 0.21.0 skips it.
+// This file records and replays claims (rows.Claim) on upstream folders. A claim's journal entry has the kind EntryCancel and a
+// subject that matches no row, so that 0.21.0 gates skip it.
 
 // Claim returns the claim that an entry records, if it records one.
 func (e Entry) Claim() (_ rows.Claim, ok bool) {
@@ -21,8 +21,8 @@ func (e Entry) Claim() (_ rows.Claim, ok bool) {
 	return c, false
 }
 
-// RecordClaim stores a claim in a new state, and queues its entry. It uses no account's counter, because an erased customer
-// has no account.
+// RecordClaim stores a claim on an upstream folder with a new state, and queues its journal entry. The claim has its own counter,
+// because an erased customer has no account to take one from.
 func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state
@@ -35,7 +35,7 @@ func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time
 	QueueEntry(t, Entry{Kind: EntryCancel, Counter: c.Counter, Subject: c.Folder, Name: c.Customer, Version: string(state)})
 }
 
-// ReleaseFolder records that a folder has no more files of a passport.
+// ReleaseFolder records that an upstream folder no longer holds any of a passport's files.
 func ReleaseFolder(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
 	t.ForgetRemains(passport, folder)
 	if c := t.ClaimOn(passport, folder); c.IsHeld() {
@@ -43,8 +43,8 @@ func ReleaseFolder(t *rows.Txn, passport registry.ID, folder string, now time.Ti
 	}
 }
 
-// ReplayClaim stores a claim from the journal, unless the store has it or a newer one. The store has then also lost the claim's
-// place or remains, so the claim reserves the folder.
+// ReplayClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost the
+// claim also lost the folder's other rows, so the replayed claim reserves the folder.
 func ReplayClaim(ctx context.Context, s rows.Store, c rows.Claim) (changed bool, _ error) {
 	var stored rows.Claim
 	if _, err := s.Read(ctx, c.Key(), &stored); err != nil || stored.Counter >= c.Counter {
@@ -62,7 +62,7 @@ func ReplayClaim(ctx context.Context, s rows.Store, c rows.Claim) (changed bool,
 	return changed && err == nil, err
 }
 
-// lockClaim takes the lock of the customer's claims, and returns the stored version of c.
+// lockClaim locks the customer's claims, and returns the stored version of c.
 func lockClaim(t *rows.Txn, c rows.Claim) (stored rows.Claim) {
 	t.Lock(c.Customer)
 	t.Get(c.Key(), &stored)

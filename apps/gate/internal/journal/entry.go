@@ -14,12 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file defines the entries of the journal, and how a transaction adds one. The journal (journal.go) is a file outside
-// the store. It is replayed if the store loses commits, so that revoked or deleted things do not come back.
+// This file defines the entries of the revocation journal, and how a transaction adds one. The journal (journal.go) is a file
+// outside the store. It is replayed if the store loses commits, so that revoked or deleted things do not come back.
 //
-// A replay must know whether an entry is newer than the state in the store. So each holder's account row has a counter,
-// which rises with each entry and each stored file. If a file was deleted at 5 and stored again at 7, a replay skips the
-// deletion. A place is the folder of one strand of a holder's data.
+// A replay must know whether an entry is newer than the state in the store. So each holder's account row has a counter, which
+// rises with each entry and each stored file. If a file was deleted at 5 and stored again at 7, a replay skips the deletion.
 
 // Entry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
@@ -35,9 +34,9 @@ type Entry struct {
 	Ending Ending // only for EntryEndGrant, which is final and so needs no counter
 
 	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
-	Subject string // the alias of a place, a passport, a customer or an invitation
-	Name    string // the alias of a file's name; empty for the place itself
-	Version string // the blob of the deleted, purged or undeleted file; ByProvider or ByMove for a deleted place
+	Subject string // the alias of a folder, a passport, a customer or an invitation
+	Name    string // the alias of a file's name; empty for the folder itself
+	Version string // the affected file version's blob; for a deleted folder, ByProvider or ByMove
 }
 
 // EntryKind says which operation an entry records.
@@ -45,34 +44,34 @@ type EntryKind string
 
 const (
 	EntryEndGrant EntryKind = ""         // revoke or replace a grant
-	EntryDelete   EntryKind = "delete"   // a file or a place
-	EntryUndelete EntryKind = "undelete" // a version of a file, or a place
-	EntryRemove   EntryKind = "remove"   // all versions of a file, permanently
-	EntryPurge    EntryKind = "purge"    // one version of a file, or a place, permanently
+	EntryDelete   EntryKind = "delete"   // delete a file or a folder
+	EntryUndelete EntryKind = "undelete" // undelete a file version or a folder
+	EntryRemove   EntryKind = "remove"   // permanently remove all versions of a file
+	EntryPurge    EntryKind = "purge"    // permanently remove one file version or a folder
 	EntryBlock    EntryKind = "block"
 	EntryUnblock  EntryKind = "unblock"
-	EntryErase    EntryKind = "erase"  // a customer
-	EntryCancel   EntryKind = "cancel" // an invitation; final, so its counter is 0
+	EntryErase    EntryKind = "erase"  // erase a customer
+	EntryCancel   EntryKind = "cancel" // cancel an invitation; final, so its counter is 0
 )
 
-// ByProvider marks the deletion of a place by the provider, and not by its holder.
+// ByProvider is the Entry.Version of a folder deletion made by the provider rather than the holder.
 const ByProvider = "provider"
 
-// ByMove marks the deletion of a place at the end of a move, which leaves its folder at the upstream.
+// ByMove is the Entry.Version of a folder deletion that ends a move. Such a deletion keeps the folder at the upstream.
 const ByMove = "move"
 
-// Redeemed marks an EntryCancel whose invitation was used, so that a store which has lost that does not reopen it. 0.21.0 replays
-// it as a cancellation.
+// InvitationRedeemed is the Entry.Version of an EntryCancel whose invitation was redeemed. The entry keeps a store that has lost
+// the redemption from reopening the invitation. A 0.21.0 gate replays it as a cancellation.
 const Redeemed = "redeemed"
 
-// Ending is the revocation of a grant, or its replacement if Successor is set.
+// GrantEnding is the revocation of a grant, or its replacement if Successor is set.
 type Ending struct {
 	Grant     grant.Name
 	Provider  registry.ID
 	Successor grant.Name
 
-	// StrandGone says that the grant only stops working here, because its holder has left. It gets no receipt, and its
-	// company can still give it up.
+	// StrandGone means that the grant is not revoked, but only stops working at this vault because its holder has moved away. No
+	// receipt is issued, and the company can still revoke the grant.
 	StrandGone bool
 }
 
@@ -107,7 +106,7 @@ func ParseEntry(f []string) (Entry, error) {
 	return Entry{}, errNewerEntry
 }
 
-// NewEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
+// NewEntry returns an entry for the named file in the folder p, or for the folder itself if name is empty.
 func NewEntry(p rows.Place, kind EntryKind, name string) Entry {
 	e := Entry{Kind: kind, Subject: p.Alias()}
 	if name != "" {
@@ -135,14 +134,14 @@ func RecordEntry(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 
 	return e.Counter
 }
 
-// Collector is a storage.Tx whose owner appends entries to the journal after the commit.
+// Collector is a storage.Tx that collects journal entries, which the transaction's owner appends to the journal after the commit.
 type Collector interface {
-	// Collect takes the text of an entry, and the key of the job that would append it after a crash.
+	// Collect receives the text of an entry, and the key of the job that would append it after a crash.
 	Collect(entry, jobKey string)
 }
 
-// QueueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
-// nothing during a replay or a restore, where the transaction is not a Collector.
+// QueueEntry queues a journal entry. The store update appends it after the commit, before returning. QueueEntry does nothing
+// during a replay or a restore, where the transaction is not a Collector.
 func QueueEntry(t *rows.Txn, e Entry) {
 	tx, ok := t.Tx.(Collector)
 	if !ok {

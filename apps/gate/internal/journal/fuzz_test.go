@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzRevocations checks that each journal entry which parses survives a round trip through its text.
+// FuzzEntryRoundTrip checks that each journal entry which parses survives a round trip through its text.
 func FuzzRevocations(f *testing.F) {
 	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", Checksum("a"), Checksum("b c d")))
 	f.Add("undelete 7 a b c " + Checksum("undelete 7 a b c") + " ;")

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file applies the ending of a grant (a revocation or a replacement) to the store's rows. A request does that, and so
-// does a replay of the journal, the file from which endings are recovered after the store has lost them.
+// This file applies the ending of a grant (a revocation or a replacement) to the store's rows. Both requests and replays of the
+// revocation journal use it.
 
 // ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
 func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
@@ -24,7 +24,7 @@ func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
 	return d
 }
 
-// Changes reports whether the ending still applies to a grant.
+// Affects reports whether applying the ending would change a grant's row.
 func (ending Ending) Changes(row *rows.Grant) bool {
 	if ending.StrandGone {
 		return row.IsLive()

@@ -56,7 +56,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
 
-	// Gates of all releases lock this file, and not the journal itself.
+	// Gates of every release lock this separate file, not the journal itself.
 	lock := flock.New(path+".lock", flock.SetFlag(fileowner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
@@ -66,7 +66,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 			path), f.Close())
 	}
 
-	// If root runs this, hand the files to the owner of their directory.
+	// When running as root, chown the files to the owner of their directory.
 	fileowner.Give(path)
 	fileowner.Give(lock.Path())
 	return &File{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
@@ -75,7 +75,6 @@ func Open(path string, log *slog.Logger) (*File, error) {
 // ID returns the random id in the journal's first line.
 func (j *File) ID() string { return j.id }
 
-// Path returns the path of the file.
 func (j *File) Path() string { return j.file.Name() }
 
 // ReadHeader reads the first line of a journal, and returns the journal's id.
@@ -125,7 +124,6 @@ var errSlowJournal = errors.New("the write to the revocation journal timed out: 
 // Checksum returns the CRC-32 of a line's text, in hexadecimal.
 func Checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
-// Size returns the length of the file in bytes.
 func (j *File) Size() (int64, error) {
 	info, err := j.file.Stat()
 	if err != nil {
@@ -134,7 +132,7 @@ func (j *File) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// After returns a reader of the lines after the one that contains the byte at offset. With offset 0, it skips just the
+// LinesAfter returns a reader of the lines after the line that contains the byte at offset. With offset 0, it skips just the
 // header.
 func (j *File) After(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
@@ -145,7 +143,7 @@ func (j *File) After(offset int64) io.Reader {
 // Close closes the file, and releases its lock.
 func (j *File) Close() error { return errors.Join(j.file.Close(), j.lock.Close()) }
 
-// LineError says that a line of a journal cannot be replayed.
+// LineError reports a journal line that cannot be replayed.
 type LineError struct {
 	line int
 	why  error

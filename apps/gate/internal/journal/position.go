@@ -6,10 +6,10 @@ import (
 	"io"
 )
 
-// Position says how far a restore has replayed a journal, so that the gate's first start need not replay it again.
+// Position records how far a restore has replayed a journal, so that the gate's first start need not replay it again.
 //
-// The restore may have read a copy that differs from the gate's file. So the position has a digest of the bytes before it.
-// They contain random names and times in microseconds, which no other history of the journal has at the same offset.
+// The restore may have read a copy that differs from the gate's file, so the position includes a digest of the preceding bytes.
+// Those bytes contain random names and microsecond timestamps, so no diverged copy has the same digest at the same offset.
 type Position struct {
 	Offset int64
 	Tail   [sha256.Size]byte // the digest of up to tailBytes before Offset
@@ -43,7 +43,8 @@ func (r *PositionReader) Position() Position {
 	return Position{r.offset, sha256.Sum256(r.tail)}
 }
 
-// ResumeAt returns the offset for File.After at which a replay continues from p. It is 0 if p does not fit this file.
+// ResumeOffset returns the offset for File.LinesAfter at which a replay resumes from p. It returns 0 if p does not match this
+// file.
 func (j *File) ResumeAt(p Position) int64 {
 	if p.Offset <= 0 {
 		return 0

@@ -1,3 +1,3 @@
-// Package lookups gets the proved registry records of holders, grantees and the provider, and derives the gate's own URL and
-// key from the provider's record. Start reading at Resolver.
+// Package lookups fetches and verifies the registry records of holders, companies and the provider. It also derives the gate's
+// own URL and key from the provider's record. Start reading at Resolver.
 package lookups

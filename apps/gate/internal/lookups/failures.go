@@ -11,13 +11,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file remembers why a registry gives no proof. The resolver's result does not tell while it is served from the cache.
+// This file remembers why the last fetch from each registry failed. A result that the resolver serves from its cache does not
+// include that cause.
 
-// ErrUnknownLog keeps the reason of an outage, because clients must not take their grants for ended.
+// ErrUnknownLog means that the gate's trust file lacks a registry's current log. It has the same Reason as an outage, so that
+// clients do not conclude that their grants have ended.
 var ErrUnknownLog = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
 	Detail: "the vault's trust file lacks the registry's current log: its provider must install the new trust file"}
 
-// recordFetch takes the calls of resolver.Options.OnFetch.
+// recordFetch is the resolver.Options.OnFetch callback. It remembers each country's last failure.
 func (ps *Resolver) recordFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil || failure.Kind == resolver.Absent {
 		ps.failures.Delete(country)
@@ -33,7 +35,8 @@ func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	return failure
 }
 
-// WithCause completes an error that is worded for clients, so that the operator learns why the record id is unproved.
+// WithCause adds the underlying registry failure to an error that is worded for clients, so that the operator learns why the
+// record id could not be verified.
 func (ps *Resolver) WithCause(id registry.ID, err error) error {
 	failure := ps.lastFailure(id.Country())
 	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file decides under which URL, or issuer, the gate answers a request. Clients take the first endpoint of the provider's
-// record, and their caches learn of a new one at different times. So the gate also serves the previous first endpoint, and
-// looks its record up when a client seems to know a newer one.
+// This file decides under which URL, or issuer, the gate serves a request. Clients use the first endpoint in the provider's
+// record, and their caches pick up a new endpoint at different times. So the gate also serves the previous first endpoint, and
+// refreshes the provider's record when a client seems to know a newer one.
 //
 // No other listed endpoint is an issuer. It may be somebody else's server, which could replay the assertions that it receives.
 
@@ -24,21 +24,21 @@ const (
 	issuerRecheckTimeout = 5 * time.Second
 )
 
-// Issuers chooses among the provider's issuers. Call its methods only once the identity is known.
+// Issuers chooses which of the provider's URLs (OAuth issuers) serves a request. Call its methods only once Provider.Identity is
+// known.
 type Issuers struct {
 	provider *Provider
 
-	lock      chan struct{} // has a value while a request looks the record up for all
+	lock      chan struct{} // a mutex, held by the one request that refreshes the record
 	rechecked time.Time     // when the last lookup began
-	cause     string        // the unknown address that caused it
+	cause     string        // the unknown address that triggered the last lookup
 }
 
-// NewIssuers returns the issuers of a provider.
 func NewIssuers(pv *Provider) *Issuers {
 	return &Issuers{provider: pv, lock: make(chan struct{}, 1)}
 }
 
-// served returns the issuers that are valid now, with the present one first.
+// served returns the issuers that are valid now, with the current issuer first.
 func (s *Issuers) served() []Issuer {
 	self := s.provider.Identity()
 	if self.Former != "" && s.provider.Now().Before(self.FormerUntil.Time()) {
@@ -47,7 +47,7 @@ func (s *Issuers) served() []Issuer {
 	return self.issuers[:1]
 }
 
-// ForRequest returns the issuer that a request addresses, or else the present one.
+// ForRequest returns the issuer that a request is addressed to, or else the current issuer.
 func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	host := canonicalHost(r.Host)
 	path := r.URL.Path
@@ -60,7 +60,7 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.Covers(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // other routes work at any host, and must not wait behind a proxy that rewrites it
+	case isMetadata && chosen.host != host: // only metadata: behind a Host-rewriting proxy, all routes would wait
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -70,7 +70,8 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	return chooseIssuer(s.served(), host, path)
 }
 
-// chooseIssuer prefers the issuer that covers the path, then the one at the host, then the longer base, and then the present one.
+// chooseIssuer picks an issuer by these criteria, in order: it covers the path, it matches the host, it has the longer base path,
+// it is the current issuer.
 func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
 	if len(served) == 1 || !served[1].Covers(path) {
@@ -91,16 +92,17 @@ func chooseIssuer(served []Issuer, host, path string) Issuer {
 	return present
 }
 
-// suggestsLongerBase reports whether a route has further segments before one of the gate's own, as in v2/dcann/token.
+// suggestsLongerBase reports whether a route has extra segments before one of the gate's own routes, as in v2/dcann/token. The
+// client may then know a newer issuer with a longer base path.
 func suggestsLongerBase(route string) bool {
-	const places = rows.PlacePrefix + "/"
-	if strings.HasPrefix(route, vault.PathReserved) || strings.HasPrefix(route, places) {
+	const folders = rows.PlacePrefix + "/"
+	if strings.HasPrefix(route, vault.PathReserved) || strings.HasPrefix(route, folders) {
 		return false
 	}
-	return strings.Contains(route, "/"+vault.PathReserved) || strings.Contains(route, "/"+places)
+	return strings.Contains(route, "/"+vault.PathReserved) || strings.Contains(route, "/"+folders)
 }
 
-// ForAudience returns the audience of an assertion if it is an issuer, and otherwise the present issuer.
+// ForAudience returns a client assertion's audience if that is a valid issuer, and otherwise the current issuer.
 func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 	named := func(i Issuer) bool { return i.URL == audience }
 	if audience != "" && !slices.ContainsFunc(s.served(), named) {
@@ -114,8 +116,8 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 	return served[0].URL
 }
 
-// recheck looks the provider's record up, because a client has used the unknown address cause. Anybody can do that, so lookups
-// are a second apart, and waiting requests share one.
+// recheck refreshes the provider's record after a client has used an unknown address, given as cause. Anybody can trigger it, so
+// lookups are at least a second apart, and waiting requests share one lookup.
 func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Parties.lastFailure(pv.ID.Country())
@@ -131,7 +133,7 @@ func (s *Issuers) recheck(ctx context.Context, cause string) {
 		return
 	}
 
-	// An earlier lookup counts only if it had the same cause. Otherwise it may have come just before the move.
+	// Reuse an earlier lookup only if it had the same cause. Otherwise it may have run just before the URL changed.
 	next := s.rechecked.Add(issuerRecheckEvery)
 	sameCause := cause == s.cause && arrived.Before(next)
 	if sameCause || s.rechecked.After(arrived) {
@@ -145,5 +147,5 @@ func (s *Issuers) recheck(ctx context.Context, cause string) {
 	s.cause = cause
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), issuerRecheckTimeout)
 	defer cancel()
-	_ = pv.updateIdentity(ctx, pv.Parties.GetFresh(ctx, pv.ID)) // without a usable record, the issuers stay
+	_ = pv.updateIdentity(ctx, pv.Parties.GetFresh(ctx, pv.ID)) // on failure, keep the known issuers
 }

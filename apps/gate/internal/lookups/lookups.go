@@ -22,14 +22,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file looks up the registry records of the parties to a grant: the person who grants access to her data, the company
-// that gets it, and the provider that runs this gate. The gate needs their current keys and status for its access checks, so it
-// caches the records. It relies on a record only if the record is proved: the registry has sent a valid proof of it.
+// This file looks up the registry records of the parties to a grant: the holder, the company, and the provider that runs this
+// gate. The gate needs their current keys and status for its access checks, so it caches the records. It relies on a record only
+// if the record is proved: the registry has sent a valid proof of it.
 
-// MaxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
+// MaxProofAge is the maximum age of a registry proof that the gate accepts for creating anything, and for a holder's access to
+// their own data.
 const MaxProofAge = proof.MaxAge
 
-// Resolved is the result of resolving a record, with what the gate needs from its proof. It is immutable.
+// Resolved is the result of resolving a record, plus the details of its proof that the gate needs. It is immutable.
 //
 // The embedded grant.Party is in one of four states:
 //   - active: Record is set;
@@ -45,18 +46,18 @@ type Resolved struct {
 	finalAt    time.Time        // until then, the newest change can be undone; see IsFinal
 	Updated    time.Time        // the time of the newest change
 	Closed     bool             // deactivated or erased
-	Strands    []wire.Strand    // the parts of a person's data that her record lists publicly
-	OrgKeyring registry.Keyring // of an organisation
+	Strands    []wire.Strand    // a passport's public strands
+	OrgKeyring registry.Keyring // set only for an organisation
 	stamp      resolver.Stamp   // lets the resolver tell whether this result is still current
 
-	former resolver.FormerEndpoint // of a provider that has moved to a new URL
+	former resolver.FormerEndpoint // the previous URL of a provider that has changed it
 
-	log   string // the origin of the log that proved it
-	mark  []byte // the resolver's summary of the record
-	since []byte // the mark from an earlier log that the record was checked against
+	log   string // the origin of the log that proved the record
+	mark  []byte // the record's summary, from resolver.Resolver.Mark
+	since []byte // the summary from an earlier log that the record was checked against
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
-	Missing    bool // unproved: the registry lacks a record that a gate of this provider has proved before
+	Missing    bool // the registry lacks a record that this provider's gates once verified
 }
 
 // WithMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
@@ -74,7 +75,7 @@ func (p *Resolved) WithMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 // remains if the record is not active, not unproved and not moving.
 func (p *Resolved) Gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
 
-// Unreachable reports whether the record's registry gives no answer.
+// Unreachable reports whether the lookup failed because the record's registry is not responding.
 func (p *Resolved) Unreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
@@ -84,7 +85,7 @@ func (p *Resolved) Unreachable() bool {
 func (p *Resolved) IsFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
-// registry nodes, so it goes only to the log.
+// registry nodes, so it goes only to the server log.
 func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.Error {
 	e := grant.Errorf(reason, "the registry of %s %s", id, map[grant.Reason]string{
 		grant.CountryUnreachable: "gives no recent proof; try again later",
@@ -108,36 +109,37 @@ func RequireProved(p grant.Party) error {
 	return nil
 }
 
-// Resolver resolves records. It caches the parsed results for as long as the resolver would give the same answer.
+// Resolver resolves records for the gate. It caches each parsed result for as long as the underlying resolver would return the
+// same result.
 type Resolver struct {
 	resolver  *resolver.Resolver
 	parsed    bounded.Map[registry.ID, *Resolved]
 	refreshes singleflight.Group
 	store     rows.Store
-	lookups   *limit.Rates  // per client address
-	rechecks  *limit.Rates  // of missing records and of epochs, for all clients together
-	timeout   time.Duration // after which the resolver gives up a silent node
+	lookups   *limit.Rates  // limits registry queries per client address
+	rechecks  *limit.Rates  // limits rechecks of missing records and epochs, across all clients
+	timeout   time.Duration // how long the resolver waits for an unresponsive node
 	now       func() time.Time
 	log       *slog.Logger
 	warned    bounded.Map[registry.Country, time.Time] // when the last warning about each country was logged
 	failures  sync.Map                                 // country -> *resolver.Error, if its last fetch has failed
 
-	turns <-chan time.Time // each lookup of a pass takes one
+	turns <-chan time.Time // paces store walks: each of their lookups receives one tick
 }
 
-// erasedSeq stands for the version of an erased record, which has none and must count as newer than any other.
+// erasedSeq is the version given to an erased record, which has no version of its own and must compare as newer than any other.
 const erasedSeq = 1 << 62
 
 // parsedParties is the capacity of the cache of parsed records.
 const parsedParties = 20_000
 
-// lookupBurstSeconds is the burst of the queries to a registry that a client address causes, as a multiple of the limit per
-// second. For example, with a limit of 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
+// lookupBurstSeconds sets the burst size of a client address's registry queries, in seconds' worth of its rate limit. For
+// example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at once.
 const lookupBurstSeconds = 20
 
-// passLookupsPerSecond is the pace of all passes over the customers together. A registry allows one address 1,000 requests a
-// second by default. A pass makes at most two for a customer, so most are left for the lookups that requests need. At twice this
-// pace, the list of customers saturates two processors if the store is PostgreSQL.
+// passLookupsPerSecond is the combined lookup rate of all store walks over the customers. By default a registry allows an address
+// 1,000 requests a second. A walk makes at most two requests per customer, which leaves most of that limit for client requests.
+// At twice this rate, listing the customers saturates two cores if the store is PostgreSQL.
 const passLookupsPerSecond = 100
 
 // The values for the argument fresh of Resolver.Find.
@@ -168,12 +170,11 @@ func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookups
 	return ps
 }
 
-// Close ends the resolver's background work.
 func (ps *Resolver) Close() {
 	ps.resolver.Close()
 }
 
-// Rates returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
+// NewRateLimiter returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
 // means no limit.
 func Rates(perSecond, burstSeconds float64) *limit.Rates {
 	if perSecond < 0 {
@@ -182,13 +183,13 @@ func Rates(perSecond, burstSeconds float64) *limit.Rates {
 	return limit.NewRates(perSecond, max(perSecond*burstSeconds, 1))
 }
 
-// TakeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
-// must wait.
+// ChargeLookup charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
+// long the address must wait.
 func (ps *Resolver) TakeLookup(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
-// MayLookUp charges the address like TakeLookup, and reports whether the query is allowed.
+// MayLookUp charges the address like ChargeLookup, and reports whether the query is allowed.
 func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.TakeLookup(from) == 0 }
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
@@ -201,7 +202,7 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
 		return p
 	}
 
-	// Strangers can cause this query. Without it, the resolver's cached absence still expires within seconds.
+	// Anybody can trigger the fresh query below, so limit its rate. Without it, the cached absence still expires within seconds.
 	var everybody limit.Source
 	if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 		return p
@@ -214,7 +215,7 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
 	return result.(*Resolved)
 }
 
-// GetFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
+// GetFresh queries the registry, bypassing the cache. If the registry is unreachable, it falls back to the last proof.
 func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
 	p := ps.Find(ctx, id, bypassCache)
 	if !p.Unreachable() {
@@ -223,8 +224,8 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
 	return ps.Get(ctx, id)
 }
 
-// GetAtLeast is like Get, but never returns a record that is older than its account, which has the newest
-// version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
+// GetAtLeast is like Get, but never returns a record older than the version in the account a, which is the newest that any of the
+// provider's gates has seen. An older record could still list a key that the owner has since removed.
 func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Account) *Resolved {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.OlderThan(a) }
@@ -232,29 +233,29 @@ func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Accou
 		return p
 	}
 
-	// The cached record is too old, so ask the registry. Concurrent requests share one query.
+	// The cached record is too old, so query the registry. Concurrent requests share one query.
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
 		return ps.GetFresh(context.WithoutCancel(ctx), id), nil
 	})
 	p = result.(*Resolved)
 
-	// If even this answer is too old, the registry's node lags behind, and the record counts as unproved. So does
-	// a deactivated one: a recovery has undone that. An erased record stays gone.
+	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. That includes an old
+	// deactivation, which a recovery has since undone. An erased record stays gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// AtEpoch returns an organisation's record p, unless a grant names a later epoch than p has. The holder has then seen a newer
-// record, so AtEpoch asks the registry for its newest. If that fails, the organisation is unproved: a cached epoch must not
-// refuse a new grant as one for another owner.
+// AtEpoch returns an organisation's record p if it has reached the epoch that a grant names. Otherwise the holder has seen a
+// newer record, so AtEpoch fetches the newest from the registry. If that fails, the organisation is unproved, because a stale
+// cached epoch must not make the gate reject a new grant as issued to a different owner.
 func (ps *Resolver) AtEpoch(ctx context.Context, p *Resolved, epoch uint64) *Resolved {
 	if p.Record == nil || p.Epoch >= epoch {
 		return p
 	}
 
-	// Concurrent requests share one query. Any holder can cause it, so it counts against the limit of rechecks.
+	// Concurrent requests share one query. Any holder can trigger it, so it is charged to the rechecks rate limit.
 	result, _, _ := ps.refreshes.Do("epoch "+string(p.ID), func() (any, error) {
 		unknown := &Resolved{ID: p.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}}
 		var everybody limit.Source
@@ -273,7 +274,7 @@ func (ps *Resolver) AtEpoch(ctx context.Context, p *Resolved, epoch uint64) *Res
 	return result.(*Resolved)
 }
 
-// Find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
+// Find queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
 func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resolved {
 	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
 	const storeEvery = 10 * time.Minute
@@ -285,7 +286,8 @@ func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resol
 	return p
 }
 
-// find asks the resolver. It stores the record's keys if they have changed, or if the stored proof is storeEvery older.
+// find queries the underlying resolver. It saves the record's keys in the store if they have changed, or if the stored proof is
+// at least storeEvery older than the new one.
 func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *Resolved {
 	p := &Resolved{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)
@@ -336,8 +338,8 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// FindInPass asks the registry for a pass over all customers. It first waits for its turn among the lookups of all passes.
-// An unchanged record costs no write to the store, and takes no room in the cache of those that requests use.
+// FindForWalk looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
+// does not write an unchanged record to the store, and does not add the record to the cache that requests use.
 func (ps *Resolver) FindInPass(ctx context.Context, id registry.ID) *Resolved {
 	select {
 	case <-ps.turns:
@@ -349,8 +351,9 @@ func (ps *Resolver) FindInPass(ctx context.Context, id registry.ID) *Resolved {
 	return ps.find(ctx, id, bypassCache, never)
 }
 
-// absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
-// the record before, its absence means that the node lags or that the registry was restored, and not that it is gone.
+// absent returns the result for a record that the registry proves to be absent. A deactivated or erased record leaves a trace in
+// its registry. So if a gate has verified this record before, its absence means that the node lags or the registry was restored,
+// not that the record is gone.
 func (ps *Resolver) absent(ctx context.Context, id registry.ID) *Resolved {
 	var a rows.Account
 	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)
@@ -377,7 +380,7 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *Resolved, storeEvery time.
 	}
 
 	return ps.store.Update(ctx, p.ID, func(t *rows.Txn) error {
-		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // otherwise it was erased meanwhile
+		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // otherwise the account was erased meanwhile
 			p.CopyKeysTo(&a)
 			t.PutAccount(p.ID, a)
 		}
@@ -391,12 +394,12 @@ func (ps *Resolver) Forget(id registry.ID) error {
 	return ps.resolver.Forget(id)
 }
 
-// FollowLag is resolver.Resolver.FollowLag.
+// FollowLag forwards to resolver.Resolver.FollowLag.
 func (ps *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return ps.resolver.FollowLag()
 }
 
-// Stats is resolver.Resolver.Stats.
+// Stats forwards to resolver.Resolver.Stats.
 func (ps *Resolver) Stats() map[registry.Country]resolver.CountryStats { return ps.resolver.Stats() }
 
 // FindWithProviders resolves a passport together with the providers of its strands.

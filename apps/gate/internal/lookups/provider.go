@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Provider tracks the registry record of the organisation that runs the gate, and signs in its name. The record gives the
-// gate its identity: its URL (the OAuth issuer) and the id of its key. The record counts only if it is proved, that is, if the
+// Provider tracks the registry record of the organisation that runs the gate, and signs on its behalf. The record gives the gate
+// its identity: its URL (the OAuth issuer) and the ID of its key. The record is used only if it is proved, that is, if the
 // registry has sent a valid proof of it. A provider is active once the registry has accredited it.
 type Provider struct {
 	Store   rows.Store
@@ -23,7 +23,7 @@ type Provider struct {
 	Log     *slog.Logger
 
 	ID        registry.ID
-	Key       jws.Signer        // at the start
+	Key       jws.Signer        // the signing key at startup
 	KeyID     string            // as configured; may be empty
 	ReloadKey func() jws.Signer // gate.Config.ReloadKey
 	self      atomic.Pointer[ProvedIdentity]
@@ -31,15 +31,16 @@ type Provider struct {
 	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
 	rotation   atomic.Pointer[rotationCheck]
 
-	watchedOrgStatus registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
+	watchedOrgStatus registry.OrgStatus // the status that Watch last saw; only Watch uses it
 }
 
-// ProvedIdentity is an identity with its parsed URLs. It is immutable.
+// ProvedIdentity is the gate's identity (issuer URL and key ID) from the provider's record, with its URLs parsed. It is
+// immutable.
 type ProvedIdentity struct {
 	rows.Identity
 	signer  jws.Signer // the private half of Key
-	issuers []Issuer   // the present one, and then the former one if there is any
-	asOf    time.Time  // of the proof that it comes from; zero if it comes from the store
+	issuers []Issuer   // the current issuer, followed by the former issuer if there is one
+	asOf    time.Time  // the time of the identity's proof; zero if it was loaded from the store
 }
 
 func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) *ProvedIdentity {
@@ -54,7 +55,7 @@ func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) 
 // Identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
 func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
 
-// ResumeIdentity sets the identity that the gate stored in its last run. Any proof replaces it.
+// ResumeIdentity sets the identity that the gate stored in its last run. The first proved record replaces it.
 func (pv *Provider) ResumeIdentity(last rows.Identity) {
 	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
 }
@@ -62,9 +63,9 @@ func (pv *Provider) ResumeIdentity(last rows.Identity) {
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
 func (pv *Provider) LastRecord() *Resolved { return pv.lastProved.Load() }
 
-// EarliestNow returns the earlier of the gate's clock and the time of the provider's last proof, or rows.AtOnce before
-// the first proof. Whatever is destroyed when its time has come goes by this time, so one wrong clock destroys nothing.
-// It does not wait for a registry.
+// EarliestNow returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.AtOnce before
+// the first proof. Everything that the gate deletes on expiry uses this time, so a single wrong clock cannot delete anything
+// early. It does not wait for a registry.
 func (pv *Provider) EarliestNow() time.Time {
 	p := pv.LastRecord()
 	if p == nil || p.asOf.IsZero() {
@@ -76,8 +77,8 @@ func (pv *Provider) EarliestNow() time.Time {
 	return p.asOf
 }
 
-// LatestNow returns the later of those two times. A period in the trash starts then, so a clock that is behind does not
-// shorten it.
+// LatestNow returns the later of the gate's clock and the time of the provider's last registry proof. Trash retention starts at
+// this time, so a slow clock cannot shorten it.
 func (pv *Provider) LatestNow() time.Time {
 	now := pv.Now()
 	if p := pv.LastRecord(); p != nil && p.asOf.After(now) {
@@ -115,9 +116,9 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 	return p, nil
 }
 
-// Watch refreshes the provider's record. While the provider's accreditation is pending it bypasses the cache, so that a new
-// gate serves within seconds of the accreditation. So it does while a reloaded key waits for the record. It logs the provider's
-// first status, and each change. Only one goroutine may call it.
+// Watch refreshes the provider's record once. It bypasses the cache while the provider's accreditation is pending, so that a new
+// gate starts serving within seconds of the accreditation, and while the record does not yet list a reloaded key. It logs the
+// provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
 	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Parties.GetFresh(ctx, pv.ID)
@@ -151,7 +152,7 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.ID)
 	}
 
-	// A key that the record does not list yet must not stop the gate, so the one in use stays until then.
+	// Keep the current key until the record lists the reloaded one, so that an unlisted key cannot stop the gate.
 	signer := pv.wantedKey()
 	keyIndex := pv.indexOf(signer, p.Record)
 	if keyIndex < 0 {
@@ -184,12 +185,13 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
 	return nil
 }
 
-// replaceIdentity reports whether it has changed the identity. It ignores an older proof, which a concurrent request may hold.
+// replaceIdentity sets the identity to next, and reports whether that changed it. It ignores an identity from an older proof,
+// which a concurrent request may still hold.
 func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf time.Time) bool {
 	for {
 		old := pv.self.Load()
 		if old != nil {
-			next.Base = old.Base // follows from the issuer, so it takes no part in the comparison
+			next.Base = old.Base // derived from the issuer, so exclude it from the comparison
 			if old.Identity == next || asOf.Before(old.asOf) {
 				return false
 			}
@@ -240,7 +242,7 @@ func (pv *Provider) awaitsKey() bool {
 	return pv.wantedKey().Public().Multikey() != pv.keyInUse().Public().Multikey()
 }
 
-// KeyWarnings says if the record does not list a reloaded key.
+// KeyWarnings returns a warning if the provider's record does not list the reloaded signing key.
 func (pv *Provider) KeyWarnings() []string {
 	if !pv.awaitsKey() {
 		return nil

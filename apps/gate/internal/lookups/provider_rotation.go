@@ -11,19 +11,19 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file notices when the provider's rotation keys change. Whoever has those keys controls the provider's identity, and a
-// theft can be undone only for a few days. The gate compares the record with its own past, so it needs no stored state, and also
-// notices a change that was made while it was down.
+// This file detects changes of the provider's rotation keys. Those keys control the provider's identity, and a theft can be
+// undone only for a few days. The gate compares the record with an earlier version from the registry, so it needs no stored
+// state, and also detects a change that was made while it was down.
 
 const (
-	// rotationWatch is for how long a change is reported. It is the default recovery window of a registry.
+	// rotationWatch is how long a change is reported. It is a registry's default recovery window.
 	rotationWatch = 72 * time.Hour
 
-	// rotationCheckEvery is how often an unchanged record is compared again, so that the warning ends.
+	// rotationCheckEvery is how often an unchanged record is compared again, so that the warning eventually clears.
 	rotationCheckEvery = 10 * time.Minute
 )
 
-// RotationWarning describes a change of the provider's rotation keys.
+// RotationWarning is the warning that is shown after the provider's rotation keys have changed.
 const RotationWarning = "the provider's rotation keys have changed in the last 72 hours. If you did not change them, " +
 	"undo that now with a stronger key: see dcann passport recover --help"
 
@@ -40,7 +40,7 @@ func (pv *Provider) RotationKeysChanged() bool {
 	return last != nil && last.changed
 }
 
-// checkRotationKeys keeps the last result if the registry gives no proof.
+// checkRotationKeys updates the result of RotationKeysChanged. It keeps the last result if the registry gives no proof.
 func (pv *Provider) checkRotationKeys(ctx context.Context, p *Resolved) {
 	now := pv.Now()
 	last := pv.rotation.Load()
@@ -59,7 +59,8 @@ func (pv *Provider) checkRotationKeys(ctx context.Context, p *Resolved) {
 	pv.rotation.Store(check)
 }
 
-// rotationKeysAt returns a record's rotation keys at a time. If it was not active then, they are those of its first version.
+// rotationKeysAt returns a record's rotation keys at time t. If the record was not active then, it returns the keys of its first
+// version.
 func (ps *Resolver) rotationKeysAt(ctx context.Context, id registry.ID, t time.Time) ([]jws.Multikey, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolver.GenerousTimeout)
 	defer cancel()

@@ -8,14 +8,15 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// formerIssuerLife is for how long after a move the gate serves its former URL. In an outage, clients use cached records that long.
+// formerIssuerLife is how long the gate still serves its former URL after a change. During a registry outage, clients use cached
+// records for that long.
 const formerIssuerLife = 24 * time.Hour
 
-// Issuer is a URL below which the gate answers.
+// Issuer is a base URL at which the gate serves requests.
 type Issuer struct {
 	URL  string
-	host string // canonical
-	Base string // the path, with a slash at its end
+	host string // normalised by canonicalHost
+	Base string // the URL's path, with a trailing slash
 }
 
 // parseIssuer splits an endpoint, whose form the registry has checked.
@@ -29,7 +30,7 @@ func parseIssuer(endpoint string) Issuer {
 
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
 
-// Covers reports whether a path is below the issuer, or is that of its metadata.
+// Covers reports whether a request path is below the issuer's base path, or is the path of the issuer's metadata.
 func (i Issuer) Covers(path string) bool {
 	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
 		return strings.TrimSuffix(rest, "/")+"/" == i.Base

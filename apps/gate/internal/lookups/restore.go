@@ -12,18 +12,21 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with its account across a restore of the registry. Sequence numbers say nothing then: a thief can
-// reach a lost one, and the owner's repair may have a lower one. So the account has the resolver's mark of the record, and
-// each gate of the provider refuses what has lost a change that any of them has proved.
+// This file compares a record with the version in its account across a restore of the registry. Sequence numbers are meaningless
+// then: a thief can reach a lost number again, and the owner's repair may have a lower one. So the account stores the resolver's
+// summary of the record (resolver.Resolver.Mark), and every gate of the provider rejects a record that lacks a change which any
+// of those gates has verified.
 
-// lostChange is the error for clients about a record that waits for its repair.
+// lostChange returns the error for clients when a registry restore has lost a change to a record, and its owner has yet to repeat
+// it.
 func lostChange(id registry.ID) *grant.Error {
 	return grant.Errorf(grant.Unverifiable, "the registry has lost a change of %s in a restore: its author must sign it again", id)
 }
 
-// resolve asks the resolver for the record of p, and sets the log and the marks of p.
+// resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
 func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*resolver.Result, error) {
-	// This deadline is not for the store: when it has passed, the resolver returns its last proof, which must still be checked.
+	// The deadline applies only to the resolver. Once it passes, the resolver returns its last proof, which must still be checked
+	// against the store.
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
@@ -34,7 +37,7 @@ func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*reso
 		return r, err
 	}
 
-	if _, epoch := proof.SplitOrigin(proved.Proof.Origin); epoch > 0 { // the registry was restored at some time
+	if _, timeline := proof.SplitOrigin(proved.Proof.Origin); timeline > 0 { // the registry was restored at some time
 		var a rows.Account
 		if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a); err != nil {
 			return nil, err
@@ -58,7 +61,8 @@ func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*reso
 	return r, err
 }
 
-// provedResult returns what Resolver.Find has proved of a record that is active or gone, and otherwise nil.
+// provedResult extracts the proved result from the return values of resolver.Resolver.Find, for a record that is active or gone.
+// Otherwise it returns nil.
 func provedResult(r *resolver.Result, err error) *resolver.Result {
 	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone {
 		return e.Result
@@ -66,14 +70,15 @@ func provedResult(r *resolver.Result, err error) *resolver.Result {
 	return r
 }
 
-// replaces reports whether the log later has come after the log earlier in the same country. Either may be empty.
+// replaces reports whether the log origin later has the same country as earlier, and a higher timeline number. Either may be
+// empty.
 func replaces(later, earlier string) bool {
-	country, epoch := proof.SplitOrigin(later)
-	earlierCountry, earlierEpoch := proof.SplitOrigin(earlier)
-	return country == earlierCountry && epoch > earlierEpoch
+	country, timeline := proof.SplitOrigin(later)
+	earlierCountry, earlierTimeline := proof.SplitOrigin(earlier)
+	return country == earlierCountry && timeline > earlierTimeline
 }
 
-// OlderThan reports whether the record may lack a change that the account has.
+// OlderThan reports whether the record may lack a change that the gate has already stored in the account a.
 func (p *Resolved) OlderThan(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
