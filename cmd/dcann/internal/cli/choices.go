@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Choices limits a flag to some values. program.Set rejects any other, and the shell completes these.
+// Choices restricts a flag to the given values. program.Set rejects any other value, and shell completion offers these.
 func Choices(c *cobra.Command, flag string, values ...string) {
 	program.SetChoices(c.Flag(flag), values...)
 }

@@ -16,7 +16,7 @@ import (
 
 var plainArgument = regexp.MustCompile(`^[\pL\pN_./:=,@%+-]+$`)
 
-// CommandLine returns a command as a user types it in a shell.
+// CommandLine formats args as a dcann command line, quoted for a shell.
 func CommandLine(args []string) string {
 	line := "dcann"
 	for _, arg := range args {
@@ -33,15 +33,15 @@ func CommandLine(args []string) string {
 var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 
-// checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell
-// variable that is not set. If it counted as "not given", recover would leave a stolen key in place. dcann
-// serve accepts empty values, because they overrule the configuration file.
+// checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable.
+// If it were treated as an absent flag, recover would leave a stolen key in place. dcann serve accepts empty values, because they
+// override the configuration file.
 func checkEmpty(s *program.Session, c *cobra.Command) error {
 	if c.Name() == "serve" {
 		return nil
 	}
 
-	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // a list does not show that one of its values was empty
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // a parsed list flag would hide an empty value
 		if value == "" && neverEmpty.MatchString(f.Name) {
 			return errtag.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}
@@ -49,14 +49,14 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 	})
 }
 
-// CheckTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.
+// CleanArgs normalises the DIDs in args in place, and warns if --country or --jurisdiction looks like a mistake.
 func CheckTyped(s *program.Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
 			args[i] = program.CleanID(arg)
 		}
 	}
-	if c.Name() == "serve" { // serve checks its own
+	if c.Name() == "serve" { // serve validates its own settings
 		return
 	}
 

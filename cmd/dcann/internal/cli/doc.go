@@ -1,5 +1,5 @@
-// Package cli has what all commands of dcann share: the checks of arguments, the global flags, suggestions, prompts, and the
-// printing of errors. The packages below it have what only some share. None of them has a command of its own audience.
+// Package cli provides what all dcann commands share: argument checks, global flags, suggestions, prompts and error output. Its
+// subpackages hold code that only some commands share. None of them defines the commands of a particular audience.
 //
-// What libraries need too is in cmd/dcann/internal/program.
+// Code that libraries also need is in cmd/dcann/internal/program.
 package cli

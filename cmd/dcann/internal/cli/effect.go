@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Effect is the annotation in which each command declares the most that it can do. The reference prints it.
+// Effect is the annotation key under which each command declares its most serious possible effect. The command reference prints
+// the value.
 const Effect = "effect"
 
 // The values of Effect.
@@ -21,18 +22,18 @@ const (
 	Serves  = "runs until it is stopped"
 )
 
-// Reloads is the annotation of a server, which SIGHUP does not end.
+// ReloadsOnSIGHUP is the annotation of a server command that reloads on SIGHUP instead of exiting.
 const Reloads = "reloads"
 
-// YesAlso is the annotation of a command whose --yes does more than answer prompts. It ends the flag's help.
+// YesFlagHelp is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
 const YesAlso = "yes"
 
-// MayAsk reports whether the effect of c allows a prompt.
+// MayPrompt reports whether c's Effect annotation allows it to prompt.
 func MayAsk(c *cobra.Command) bool {
 	return c.Annotations[Effect] == Loses || c.Annotations[Effect] == Commits
 }
 
-// AddYes gives --yes to each command that may ask, from c downwards.
+// AddYesFlag adds --yes to c and to each of its descendants, if the command may prompt.
 func AddYes(s *program.Session, c *cobra.Command) {
 	if MayAsk(c) {
 		usage := "answer yes at any prompt; a loss or a grant needs this without a terminal"
@@ -46,7 +47,7 @@ func AddYes(s *program.Session, c *cobra.Command) {
 	}
 }
 
-// ConfirmLoss says what this run is about to lose, and asks as Prompt.ConfirmLoss does.
+// ConfirmLoss prints a description of what is about to be lost, and prompts as Prompt.ConfirmLoss does.
 func ConfirmLoss(ctx context.Context, s *program.Session, format string, args ...any) error {
 	s.Say(format, args...)
 	return (&Prompt{Session: s}).ConfirmLoss(ctx, "done")

@@ -41,7 +41,7 @@ func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
 			print()
 
 			got := jsontext.Value(stderr.String())
-			_ = got.Compact() // text stays as it is
+			_ = got.Compact() // fails and changes nothing if the output is not JSON
 			if !strings.HasSuffix(string(got), want) {
 				t.Errorf("%s: got %q: expected %q", name, got, want)
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Fingerprint returns a hash of the running command, its arguments and its own flags. A key file counts by its
-// public key, so the hash changes if the file holds another key. Outboxes store the hash: it must not change between
+// Fingerprint returns a hash of the running command, its arguments and its local flags. For a key file, the public key is hashed
+// instead of the path, so the hash changes if the file holds another key. Outboxes store the hash, so it must not change between
 // releases.
 func Fingerprint(s *program.Session) string {
 	c := s.Command
@@ -39,8 +39,8 @@ func Fingerprint(s *program.Session) string {
 	return fmt.Sprintf("%x", h.Sum(nil)[:16])
 }
 
-// keyNamed returns value, [ID=]FILE, with the public key in place of the file's name. If FILE is a pipe or
-// holds no key, it returns value unchanged.
+// keyNamed takes a flag value of the form [ID=]FILE, and replaces FILE with the public key that it contains. If FILE is a pipe or
+// contains no key, it returns value unchanged.
 func keyNamed(s *program.Session, value string) string {
 	id, file, named := strings.Cut(value, "=")
 	if !named {

@@ -6,17 +6,19 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// PlainSecrets is the annotation of a command that writes secrets, and never uses a passphrase. Its value says how to encrypt them.
+// PlainSecrets is the annotation of a command that writes secrets and never encrypts them with a passphrase. Its value is advice
+// on how to encrypt them.
 const PlainSecrets = "plain secrets"
 
-// SealAfterwards is the advice for a command that makes several keys.
+// EncryptKeysAdvice is the PlainSecrets advice for a command that generates several keys.
 const SealAfterwards = "leave it out, and encrypt the new keys afterwards with dcann key seal"
 
-// WritesPlainSecrets makes the root refuse --passphrase-file for c, with this advice. A command that may need the
-// passphrase to open a key calls Session.RefusePassphrase instead.
+// WritesPlainSecrets makes the root command reject --passphrase-file for c, with the given advice. A command that may need the
+// passphrase to decrypt a key calls Session.RefusePassphrase instead.
 func WritesPlainSecrets(c *cobra.Command, advice string) { annotate(c, PlainSecrets, advice) }
 
-// CheckPlainSecrets refuses --passphrase-file where it would encrypt nothing. The root calls it before it reads the environment.
+// CheckPlainSecrets rejects --passphrase-file for a command marked with WritesPlainSecrets. The root command calls it before
+// reading environment variables.
 func CheckPlainSecrets(c *cobra.Command) error {
 	if advice := c.Annotations[PlainSecrets]; advice != "" && c.Flags().Changed("passphrase-file") {
 		return program.EncryptsNothing(c, advice)

@@ -14,13 +14,13 @@ type Prompt struct {
 	Session *program.Session
 }
 
-// Asks reports whether questions go to a terminal.
+// Interactive reports whether prompts are shown: there is a terminal, and --yes was not given.
 func (p *Prompt) Asks() bool { return !p.Session.Yes && p.Session.Interactive() }
 
-// Attended reports whether questions get an answer, from a terminal or from --yes.
+// CanConfirm reports whether a prompt can be answered, either at a terminal or by --yes.
 func (p *Prompt) Attended() bool { return p.Session.Yes || p.Asks() }
 
-// Confirm prints lines and asks a question that needs an answer. Without a terminal or --yes, that is a usage error.
+// Confirm prints lines and asks a yes/no question. It returns a usage error if there is neither a terminal nor --yes.
 func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (bool, error) {
 	for _, line := range lines {
 		p.Session.Say("%s", line)
@@ -34,7 +34,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	return p.Session.Ask(ctx, question)
 }
 
-// Require is Confirm for a question that the command cannot go on without. After a no, the error is walletdir.ErrDeclined.
+// Require is like Confirm, but returns walletdir.ErrDeclined if the user answers no.
 func (p *Prompt) Require(ctx context.Context, lines []string, question string) error {
 	yes, err := p.Confirm(ctx, lines, question)
 	if err == nil && !yes {
@@ -43,8 +43,9 @@ func (p *Prompt) Require(ctx context.Context, lines []string, question string) e
 	return err
 }
 
-// ConfirmLoss asks whether to accept the loss that the caller has described. Without a terminal or --yes, that is a usage error,
-// which says that nothing was done, or signed. After a no, the error is walletdir.ErrDeclined.
+// ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrDeclined if the user
+// answers no. Without a terminal or --yes, it returns a usage error that says "nothing was " + done, where done is a word such as
+// "signed".
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	if !p.Attended() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+
@@ -53,7 +54,8 @@ func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	return p.Agree(ctx)
 }
 
-// Agree asks whether to go on, but only at a terminal. After a no, the error is walletdir.ErrDeclined.
+// ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrDeclined if the user answers no. Without a terminal, or
+// with --yes, it returns nil.
 func (p *Prompt) Agree(ctx context.Context) error {
 	if !p.Asks() {
 		return nil

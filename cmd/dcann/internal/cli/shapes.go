@@ -18,7 +18,7 @@ func ShapeNames() (names []string) {
 	return names
 }
 
-// ParseShape returns the shape with a typed name. The error is a usage error.
+// ParseShape returns the shape with the name that the user typed, or a usage error.
 func ParseShape(typed string) (shape.Shape, error) {
 	name, err := input.OneOf(typed, ShapeNames()...)
 	if err != nil {
@@ -43,19 +43,19 @@ func (m *MonthFlag) Set(typed string) error {
 	return err
 }
 
-// ShapeFlags are --shape and --since, which limit a permission.
+// ShapeFlags holds --shape and --since, which restrict a grant to certain records.
 type ShapeFlags struct {
 	typed []string
 	since MonthFlag
 }
 
-// Add adds the flags. usage is that of --shape.
+// Add registers the flags. usage is the help text of --shape.
 func (f *ShapeFlags) Add(to *pflag.FlagSet, usage string) {
 	to.StringSliceVar(&f.typed, "shape", nil, usage)
 	to.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
 }
 
-// Read returns the names of the shapes, their classes and the first month. The error is a usage error.
+// Read validates the flags, and returns the shapes' names, their classes and the month of --since. Any error is a usage error.
 func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 	dated := false
 	for _, typed := range f.typed {

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// PrintsCSV is the annotation of a command that takes -o csv.
+// PrintsCSV is the annotation of a command that supports -o csv.
 const PrintsCSV = "csv"
 
 func checkOutput(s *program.Session, c *cobra.Command) error {
@@ -62,7 +62,7 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	program.AllowNever(flags, "0s", "retry", "proof-wait")
 }
 
-// Begin completes the shared flags from the environment, and checks them, before command c runs.
+// InitSession runs before the command c. It fills in unset shared flags from the environment, and validates them.
 func Begin(s *program.Session, c *cobra.Command) error {
 	s.Command = c
 	if c.Flags().Lookup("config") != nil {
@@ -78,7 +78,7 @@ func Begin(s *program.Session, c *cobra.Command) error {
 		}
 	}
 	if s.Wallet == "" {
-		// Another user's HOME, as in a container or under sudo, counts as none.
+		// Ignore the default wallet if HOME belongs to another user, as in a container or under sudo.
 		if dir := wallet.DefaultDir(func(name string) string { return s.Env[name] }); fileowner.CanUse(string(dir)) {
 			s.Wallet = dir
 		}
@@ -100,8 +100,8 @@ func Begin(s *program.Session, c *cobra.Command) error {
 	return nil
 }
 
-// serverVariables returns the environment variables of all commands with --config, from c downwards. Servers may share an
-// environment, so one server must not report another's variable as a typo.
+// serverVariables returns the environment variables of all commands under c that have --config. Servers may share an environment,
+// so one server must not report another's variable as a typo.
 func serverVariables(c *cobra.Command) (names []string) {
 	if c.Flags().Lookup("config") != nil {
 		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, program.VariablesOf(f)...) })

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// noCommand is the error for words whose first is no command of the group c.
+// noCommand returns the error for the case that words[0] is not a subcommand of c.
 func noCommand(c *cobra.Command, words []string) error {
 	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], NearCommand(c, words))
 }
 
-// NearCommand returns the end of a message that names the commands nearest to the first word: those of that name in a group
-// below c, or else those of c with a similar name.
+// SuggestCommand returns an error message suffix that suggests commands for words[0]. It prefers commands of that exact name in
+// c's subgroups, and falls back to c's subcommands with a similar name.
 func NearCommand(c *cobra.Command, words []string) string {
 	if len(words) == 0 {
 		return ""
@@ -46,12 +46,12 @@ func NearCommand(c *cobra.Command, words []string) string {
 	return input.Suggest(near)
 }
 
-var seeHelp = errtag.New("See %s --help") // command
+var seeHelp = errtag.New("See %s --help") // the argument is the command's path
 
-// FlagError says what is wrong with a flag, and where its help is.
+// FlagError turns a flag parsing error into a usage error that points to the command's help.
 func FlagError(c *cobra.Command, err error) error {
 	if words := c.Flags().Args(); len(words) > 0 && c.HasSubCommands() && !strings.Contains(c.Use, " ") {
-		return noCommand(c, words) // the flag is that of the command that was meant
+		return noCommand(c, words) // a mistyped subcommand is the real cause
 	}
 
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
@@ -65,7 +65,7 @@ func FlagError(c *cobra.Command, err error) error {
 	return errtag.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
 }
 
-// nearFlag returns the end of a message that names the flags of c that an unknown one may mean.
+// nearFlag returns an error message suffix that suggests c's flags with a name similar to unknown.
 func nearFlag(c *cobra.Command, unknown string) string {
 	near := input.Nearest(unknown, program.FlagNames(c.Flags()))
 	for i := range near {

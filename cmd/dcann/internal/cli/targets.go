@@ -21,7 +21,7 @@ func annotate(c *cobra.Command, key, value string) {
 	c.Annotations[key] = value
 }
 
-// CheckTargets refuses to run c if one of its output paths names a file that it may not replace.
+// CheckOutputPaths returns a usage error if one of c's output paths names a file that c may not overwrite.
 func CheckTargets(s *program.Session, c *cobra.Command, args []string) (err error) {
 	if t := c.Annotations[TargetArgument]; t != "" {
 		last := len(args) - 1

@@ -11,13 +11,14 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// harmless are the global flags that every command accepts. The first two only bound a wait, and -o also formats errors.
+// harmless lists the global flags that every command accepts, even if it does not read them. --timeout and --retry only limit
+// waiting, and -o also formats errors.
 var harmless = []string{"timeout", "retry", "output"}
 
-// CheckFlags refuses a typed flag that would have no effect: a global flag that is not among those that c reads, and the first of
-// two values. Environment variables are not checked, because they are set for many commands at once.
+// CheckFlags rejects command-line flags that would have no effect: a global flag that is not in read, or a single-valued flag
+// that is given twice with different values. Environment variables are not checked, because they apply to many commands.
 func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
-	if c.Annotations[Effect] == "" { // it prints help or completions
+	if c.Annotations[Effect] == "" { // c only prints help or completions
 		return nil
 	}
 
@@ -42,7 +43,7 @@ func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error
 func eachTyped(s *program.Session, c *cobra.Command, visit func(f *pflag.Flag, value string) error) (err error) {
 	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
 	typed.AddFlagSet(c.Flags())
-	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error { // they were parsed before, without an error
+	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error { // the same arguments have already parsed successfully
 		err = visit(f, value)
 		return err
 	})
@@ -54,7 +55,7 @@ func takesOneValue(f *pflag.Flag) bool {
 	return !isList && !strings.HasPrefix(f.Value.Type(), "stringTo")
 }
 
-// passedByUnits has the flags that the packaged systemd units pass before $OPTIONS, by the name of the command.
+// passedByUnits maps a command name to the flags that the packaged systemd units pass before $OPTIONS.
 var passedByUnits = map[string]string{
 	"backup":  "config default-dir keep retry changes journal",
 	"restore": "config identity rehearse unattended metrics-file",
@@ -63,8 +64,8 @@ var passedByUnits = map[string]string{
 	"keep":    "data dir",
 }
 
-// lastWins reports whether a later value of a flag overrides an earlier one.
-// In a backup service, which alone passes --default-dir, that holds for every flag: a server's own variable overrides OPTIONS.
+// lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. That is allowed for every flag
+// in the systemd backup service, where a per-server variable overrides OPTIONS. Only that service passes --default-dir.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

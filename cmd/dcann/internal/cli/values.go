@@ -10,7 +10,7 @@ import (
 
 var AssuranceLevels = []string{string(grant.AssuranceLow), string(grant.AssuranceSubstantial), string(grant.AssuranceHigh)}
 
-// Absolute returns a path that names the same file in any directory.
+// AbsolutePath returns path as an absolute path, or unchanged if that fails.
 func Absolute(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		return full
@@ -22,7 +22,7 @@ var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), s
 
 var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 
-// Expand puts base before the terms that are not full addresses, because flags may leave it out.
+// ExpandTerms prefixes base to each vocabulary term that is not already a full URI. Flags accept the short form.
 func Expand(base string, terms []string) []string {
 	full := make([]string, len(terms))
 	for i, term := range terms {

@@ -64,9 +64,9 @@ func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passp
 	})
 }
 
-var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits are thousands
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits after the separator are a thousands group
 
-// roundedDown reads a number. Ranges begin at whole numbers, so the result is in the same range as what was typed.
+// roundedDown parses a decimal number and rounds it down. Ranges begin at whole numbers, so rounding never changes the range.
 func roundedDown(typed string) (int64, error) {
 	m := decimals.FindStringSubmatch(input.Trim(typed))
 	if m == nil || strings.Contains(m[1], m[2]) {
@@ -79,7 +79,8 @@ func roundedDown(typed string) (int64, error) {
 	return n, err
 }
 
-// typedRanges reads arguments of the form NAME=NUMBER or NAME=FROM..TO, and returns the ranges that have these numbers.
+// typedRanges parses arguments of the form NAME=NUMBER or NAME=FROM..TO. For each name, it returns the indexes of the first and
+// last matching answer range.
 func typedRanges(q *compare.Questions, names, args []string) (compare.Group, error) {
 	all := compare.Group{}
 	for _, arg := range args {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// standing is the result of dcann compare show.
+// comparisonView is the result of dcann compare show.
 type standing struct {
 	Period string        `json:"period"`
 	Edges  compare.Edges `json:"edges"`
@@ -93,7 +93,7 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 	}
 	_ = program.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
 
-	const width = 30 // of the longest bar
+	const width = 30 // length of the longest bar
 	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
 	for i, n := range s.Counts {
 		bar := strings.Repeat("█", int(max(n, 0)*width/slices.Max(s.Counts)))

@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// eachGrant does something with each grant that words name, and lists the results. One that fails does not keep it from
-// the others. Each function of then gets all results before they are listed.
+// eachGrant calls do for each grant that find selects by words, and prints the resulting grants. It continues after a failure.
+// Each function in then is called with all results before they are printed.
 func eachGrant(ctx context.Context, s *program.Session, find func(context.Context, ...string) ([]*holder.Grant, error), words []string,
 	do func(context.Context, *holder.Grant) ([]*holder.Grant, error), then ...func([]*holder.Grant)) error {
 	found, failed := find(ctx, words...)
 	var done []*holder.Grant
 	for _, g := range found {
 		if slices.Contains(done, g) {
-			continue // as the successor of an earlier one
+			continue // already handled as the successor of an earlier grant
 		}
 		results, err := do(ctx, g)
 		done = append(done, results...)
@@ -74,7 +74,7 @@ func runGrantRevoke(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	})
 }
 
-// sayRemaining tells her of the grants that one company still has, and returns their names.
+// sayRemaining prints the grants that one company still holds, and returns their IDs.
 func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name) {
 	if len(held) == 0 {
 		return nil

@@ -88,7 +88,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 	return linked(opts.session, l)
 }
 
-// attestationText finds an attestation, also in quotes or in the output of -o json.
+// attestationText matches an attestation within other text, such as quotes or the output of -o json.
 var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 
 type linkAddOptions struct {

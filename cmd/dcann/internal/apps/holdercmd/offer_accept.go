@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// namedOffer returns the checked offer ID@DOMAIN or ID@DID.
+// namedOffer looks up the offer ID@DOMAIN or ID@DID at the wallet host, and verifies it.
 func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.Listed, error) {
 	name := strings.ToLower(input.Token(typed))
 	if !strings.Contains(name, "@") {

@@ -30,7 +30,7 @@ func walletHostFlag(c *cobra.Command) {
 		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
 }
 
-// listedOffers fetches the whole list of the host that walletHostFlag names. It sets host to that host's time.
+// listedOffers fetches all offers from the wallet host at --wallet-url. It sets the clock host to the wallet host's time.
 func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.Listed, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.FromEnv(flag); err != nil {
@@ -56,13 +56,13 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	return offers.ParseList(body, skew.Read(s.Now(), host).Server)
 }
 
-// checkOffer checks a listed offer at the corrected time.
+// checkOffer verifies a listed offer, correcting for the skew between the local clock and the wallet host's.
 func checkOffer(s *program.Session, o offers.Listed, host *skew.Clock) error {
 	clocks := skew.Read(s.Now(), host)
 	return clocks.Explain(o.Check(clocks.Correct()), "wallet host")
 }
 
-// clockReader sets a clock from each response.
+// clockReader is a RoundTripper that updates clock from each response's headers.
 type clockReader struct {
 	next  http.RoundTripper
 	clock *skew.Clock
@@ -77,7 +77,7 @@ func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// belowLocalhost reaches the names below localhost on this machine, as browsers do. Not every name server knows them.
+// localhostTransport sends requests for *.localhost to localhost, as browsers do. Not every DNS server resolves those names.
 type belowLocalhost struct{ http.RoundTripper }
 
 func (t belowLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -96,8 +96,8 @@ type foundOffer struct {
 	Title     string      `json:"title"`
 	Gives     string      `json:"gives"`
 	Expires   time.Time   `json:"expires"`
-	Wishes    []string    `json:"wishes"` // hers, which it matches
-	Tags      []string    `json:"tags"`   // the same
+	Wishes    []string    `json:"wishes"` // the holder's wishes that the offer matches
+	Tags      []string    `json:"tags"`   // the holder's tags that the offer matches
 	grant.Words
 	Text string `json:"offer"`
 }

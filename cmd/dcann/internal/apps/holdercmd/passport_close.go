@@ -54,7 +54,7 @@ dcann passport erase.`,
 func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *holder.Device) error {
 	closed := struct {
 		ID   registry.ID  `json:"id"`
-		Copy *holder.Copy `json:"copy,omitzero"` // if this command has written one
+		Copy *holder.Copy `json:"copy,omitzero"` // nil unless this run wrote an export
 	}{ID: dev.Owner.Passport}
 	p, err := dev.Open(ctx)
 	if err != nil {

@@ -84,7 +84,7 @@ old grants.`,
 	return c
 }
 
-// choose checks the flags, and returns what they ask for.
+// choose validates the flags, and returns the run function for the mode that they select.
 func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context, *strandMoveOptions, *holder.Passport) error,
 	err error) {
 	opts.move.Final = opts.session.Yes
@@ -94,14 +94,14 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	}
 
 	rescue := c.Flags().Changed("from-copy")
-	unfitForRescue := opts.list || opts.cancel || opts.move.Finish
-	unfitForList := named || opts.cancel || opts.move.Abandon
+	conflictsWithRescue := opts.list || opts.cancel || opts.move.Finish
+	conflictsWithList := named || opts.cancel || opts.move.Abandon
 	switch {
-	case rescue && (unfitForRescue || opts.move.KeepDeleted):
+	case rescue && (conflictsWithRescue || opts.move.KeepDeleted):
 		return nil, errtag.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
 	case !rescue && opts.grants != nil:
 		return nil, errtag.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
-	case opts.list && unfitForList:
+	case opts.list && conflictsWithList:
 		return nil, errtag.Usagef("--list cannot be used with --to, --cancel or --abandon")
 	case opts.move.Finish && (opts.list || opts.cancel):
 		return nil, errtag.Usagef("--finish cannot be used with --list or --cancel")
@@ -169,7 +169,8 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 	return errors.Join(err, unreached, p.Vaults.Incomplete())
 }
 
-// warnOfMoves tells her of unfinished moves. It is a by-product of another command, so it ignores vaults that do not answer.
+// warnOfMoves prints a warning for each unfinished move. The warning is incidental to other commands, which therefore ignore
+// unreachable vaults when they list the moves.
 func warnOfMoves(s *program.Session, list []holder.Unfinished) {
 	for _, u := range list {
 		s.Say("WARNING: %v", u.Problem())

@@ -13,7 +13,7 @@ func TestCompareAnswerParsesTypedInput(t *testing.T) {
 	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
 	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
 
-	// Each input maps to its first and last bucket between the edges, or to a part of its error.
+	// Each input maps to its first and last bucket, or to a substring of the expected error.
 	for typed, want := range map[string]string{
 		"850.50":     "[1 1]",
 		"850,99":     "[1 1]",

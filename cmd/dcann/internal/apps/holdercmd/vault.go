@@ -115,7 +115,7 @@ func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) er
 	return showItems(opts.session, items)
 }
 
-// inVault splits STRAND/NAME.
+// splitVaultPath splits an argument of the form STRAND/NAME.
 func inVault(arg string) (strand, name string) {
 	strand, name, _ = strings.Cut(arg, "/")
 	return strand, name
@@ -230,7 +230,7 @@ command also prompts for a single file.`,
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
 	strand, name := inVault(path)
-	if strand == path { // "purchases/$file" with a variable that is not set must not delete the strand
+	if strand == path { // no slash; "purchases/$file" with $file unset must not delete the strand
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}

@@ -57,7 +57,7 @@ func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	return errors.Join(err, opts.session.Did(made, "%s", contentInWords(made)))
 }
 
-// showProgress shows how far an export is with each strand.
+// showProgress displays an export's progress for each strand.
 func showProgress(s *program.Session, of *holder.Exports) {
 	var line *program.Progress
 	of.Progress = func(strand string, copied, total int64) {
@@ -77,7 +77,7 @@ func contentInWords(c *holder.Copy) string {
 		text.Counted(c.Strands, "strand", "strands"), text.Counted(c.Grants, "grant", "grants"))
 }
 
-// copyInWords says how old her last copy is.
+// copyInWords describes the age and location of the holder's last export.
 func copyInWords(c *holder.Copy) string {
 	if c == nil {
 		return "none from this device: dcann vault export makes one"

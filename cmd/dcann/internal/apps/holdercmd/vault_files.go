@@ -18,29 +18,30 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// fileView is the result of a command about a file in a vault.
+// fileView is the output of a command that acts on a file in a vault.
 type fileView struct {
 	Strand  string `json:"strand"`
 	Name    string `json:"name,omitzero"`
-	File    string `json:"file,omitzero"`    // on this machine
-	Skipped bool   `json:"skipped,omitzero"` // both ends had the same content
+	File    string `json:"file,omitzero"`    // local path
+	Skipped bool   `json:"skipped,omitzero"` // the local and the stored content were identical
 }
 
 // transfer is one file of a batch.
 type transfer struct {
 	fileView
-	size  int64      // at its source; -1 for a stream
-	there vault.Item // what the vault lists under its name, if anything
-	below string     // for a download, its path below --out, with slashes
-	named bool       // the command line names the file, not only its folder
+	size  int64      // size at the source; -1 for a stream
+	there vault.Item // the vault's listing entry for this name, if any
+	below string     // for a download, the slash-separated path relative to --out
+	named bool       // the command line names this file, not just its folder
 	done  bool
-	fault error // why it was left out
+	fault error // why the file was left out
 }
 
-// filesAtOnce lets a gate commit several small files together, and stays well below its limit for one key.
+// filesAtOnce is the number of concurrent transfers. It lets a gate commit several small files together, and is well below the
+// gate's per-key limit.
 const filesAtOnce = 16
 
-// batch copies files to a vault or from it, several at a time, and shows how far it is.
+// batch uploads or downloads several files concurrently, and shows their progress.
 type batch struct {
 	session *program.Session
 	files   []*transfer
@@ -48,10 +49,11 @@ type batch struct {
 	mu            sync.Mutex // also guards the session's messages
 	progress      *program.Progress
 	copied, total int64
-	left          int // files that were left out
+	left          int // number of files left out
 }
 
-// run calls copy for each file. A fault of one file is reported, and the others go on. Any other error ends the batch.
+// run calls copy for each file. An error that affects only one file is reported, and the batch continues. Any other error stops
+// the batch.
 func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
 	what := text.Counted(len(b.files), "file", "files")
 	if len(b.files) == 1 {
@@ -88,19 +90,19 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 		})
 	}
 
-	interrupted := ctx.Err() // Wait ends ctx
+	interrupted := ctx.Err() // read first, because Wait cancels ctx
 	if err := group.Wait(); err != nil {
 		return err
 	}
 	return interrupted
 }
 
-// fileError is a fault of one file on this machine.
+// fileError is a local error that affects only one file.
 type fileError struct{ error }
 
 func (e fileError) Unwrap() error { return e.error }
 
-// ofOneFile reports whether an error says nothing about the other files of a batch.
+// affectsOneFile reports whether err is specific to one file, so that the rest of the batch can continue.
 func ofOneFile(err error) bool {
 	switch grant.ReasonOf(err) {
 	case vault.Damaged, vault.NotFound, vault.Invalid, vault.TooLarge, vault.Conflict:
@@ -131,19 +133,19 @@ func (b *batch) count(bytes int64) {
 	defer b.mu.Unlock()
 	b.copied += bytes
 	if b.total > 0 {
-		b.copied = min(b.copied, b.total) // a repeated upload counts twice
+		b.copied = min(b.copied, b.total) // a retried upload is counted twice
 	}
 	b.progress.At(b.copied, b.total)
 }
 
-// Write counts the bytes that are copied. It is for io.TeeReader.
+// Write adds len(p) to the progress count, so that a batch can be the writer of an io.TeeReader.
 func (b *batch) Write(p []byte) (int, error) {
 	b.count(int64(len(p)))
 	return len(p), nil
 }
 
-// finish shows the result. It fails if a file was left out. If the command line names that file, its error decides the
-// exit code, and there is no result.
+// finish prints the result, and returns an error if any file was left out. If that file was named on the command line, finish
+// prints nothing and returns the file's error, which decides the exit code.
 func (b *batch) finish(verb string) error {
 	views := []fileView{}
 	skipped := 0
@@ -171,7 +173,7 @@ func (b *batch) finish(verb string) error {
 	return err
 }
 
-// digestOf returns the SHA-256 of a file, in the form of vault.Item.
+// digestOf returns a file's SHA-256 in hex, as in vault.Item.
 func digestOf(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -127,7 +127,8 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	return opts.session.Did(view, "wrote %s", target)
 }
 
-// hasContent reports whether a local file is the same as a download, which it uses up. Its error is that of the download.
+// hasContent reports whether the local file at path has the same content as download, whose body it may consume. It returns an
+// error only if reading the download fails.
 func hasContent(path string, download *http.Response) (bool, error) {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || download.ContentLength >= 0 && download.ContentLength != info.Size() {
@@ -158,15 +159,15 @@ func targetOf(out, name string) (string, outfile.Existing, error) {
 	return filepath.Join(out, name), existing[name], nil
 }
 
-// downloads is the batch of dcann vault get.
+// downloads is the batch of files that dcann vault get fetches.
 type downloads struct {
 	batch
 	vault *vault.Session
 	place string
-	out   outfile.Folder // others choose the names, so no link may lead out of it
+	out   outfile.Folder // file names are untrusted, so no symlink may escape this directory
 
 	replace  bool
-	existing map[string]outfile.Existing // by transfer.below
+	existing map[string]outfile.Existing // keyed by transfer.below
 }
 
 func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
@@ -213,7 +214,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	return err
 }
 
-// plan decides which files may be replaced. It leaves out each download whose name leads to the file of another download.
+// plan decides which local files may be replaced. It drops each download whose name collides with another download's file on this
+// file system.
 func (d *downloads) plan() {
 	var names []string
 	for _, t := range d.files {
@@ -226,7 +228,7 @@ func (d *downloads) plan() {
 	for _, t := range d.files {
 		info, err := d.out.Lstat(t.below)
 		switch {
-		case err != nil: // get reports it, unless the file is just new
+		case err != nil: // the file is new, or get will report the error
 		case d.existing[t.below] == outfile.Replace:
 			claimed = append(claimed, info)
 		default:
@@ -245,7 +247,7 @@ func (d *downloads) plan() {
 }
 
 func (d *downloads) mayOverwrite(t *transfer) error {
-	if d.existing[t.below] != outfile.Replace { // Save replaces nothing
+	if d.existing[t.below] != outfile.Replace { // Save will refuse to overwrite the file anyway
 		return nil
 	}
 	return d.session.MayOverwrite(t.File, d.replace)

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// A file system may treat different names as equal: by case, by Unicode normalisation, or as a long and a short name. Each has
-// rules of its own, so dcann vault get does not imitate them. It replaces a file only if the directory lists that file under the
-// download's name. If any other name turns out to be taken, two files collide.
+// A file system may treat different names as equal, because of case, Unicode normalisation, or long and short names. The rules
+// vary, so dcann vault get does not try to reproduce them. It replaces a file only if the directory lists the file under the
+// download's own name. If a file exists but is not listed under that name, the two names collide.
 
 const renameHint = "download this file separately, and give it another name with --out"
 
@@ -23,10 +23,10 @@ var (
 	errNameInvalid  = errors.New("the file name is not valid on this machine: " + renameHint)
 )
 
-// replaceable returns Replace for each name that dir lists. For any other name, the map gives Refuse.
+// replaceable maps each name to Replace if dir lists a file with that name, and otherwise to Refuse.
 func replaceable(dir fs.FS, names ...string) map[string]outfile.Existing {
 	existing := map[string]outfile.Existing{}
-	spellings := map[string]int{} // by the decomposed name
+	spellings := map[string]int{} // number of names with each NFD form
 	for _, name := range names {
 		existing[name] = outfile.Refuse
 		spellings[norm.NFD.String(name)]++
@@ -34,7 +34,7 @@ func replaceable(dir fs.FS, names ...string) map[string]outfile.Existing {
 
 	listed := listing{dir: dir, read: map[string]bool{}, paths: map[string]bool{}}
 	for _, name := range names {
-		decomposed := norm.NFD.String(name) // some disks of macOS store every name in this form
+		decomposed := norm.NFD.String(name) // some macOS file systems store every name in this form
 		if listed.has(name) || (spellings[decomposed] == 1 && listed.has(decomposed)) {
 			existing[name] = outfile.Replace
 		}
@@ -42,10 +42,10 @@ func replaceable(dir fs.FS, names ...string) map[string]outfile.Existing {
 	return existing
 }
 
-// listing has the paths below a directory, spelled as the file system lists them. It reads each folder at most once.
+// listing caches the paths below a directory, spelled as the file system lists them. It reads each folder at most once.
 type listing struct {
 	dir   fs.FS
-	read  map[string]bool // folders
+	read  map[string]bool // folders already read
 	paths map[string]bool
 }
 
@@ -65,7 +65,8 @@ func (l listing) has(name string) bool {
 	return l.paths[name]
 }
 
-// cannotWrite names a download's file in an error of the disk, which may name only a temporary file. Other errors stay as they are.
+// cannotWrite rewrites a file system error to name the download's target, because the original may name a temporary file. It
+// returns other errors unchanged.
 func cannotWrite(file string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// caseless opens its files, whose names are in lower case, under any spelling.
+// caseless is a case-insensitive file system. The names in files must be lower case.
 type caseless struct{ files fs.FS }
 
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
@@ -23,11 +23,11 @@ func TestDownloadReplacesOnlyFileOfSameSpelling(t *testing.T) {
 		"scans/A.pdf": outfile.Refuse,
 		"Scans/a.pdf": outfile.Refuse,
 		"new/a.pdf":   outfile.Refuse,
-		"caf\u00e9":   outfile.Replace, // the disk has decomposed the name
-		"th\u00e9":    outfile.Refuse,  // the vault has both forms
+		"caf\u00e9":   outfile.Replace, // the disk stores the name in NFD
+		"th\u00e9":    outfile.Refuse,  // the vault has both NFC and NFD, and the local file belongs to the latter
 		"the\u0301":   outfile.Replace,
 
-		"\u00e9t\u00e9":  outfile.Refuse, // the file may be that of either form
+		"\u00e9t\u00e9":  outfile.Refuse, // the local file could belong to either spelling
 		"\u00e9te\u0301": outfile.Refuse,
 	}
 

@@ -100,17 +100,18 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	return u.finish("stored")
 }
 
-// uploads is the batch of dcann vault put.
+// uploads is the batch of files that dcann vault put sends.
 type uploads struct {
 	batch
 	strand  string
-	replace bool            // stored records may be lost
-	taken   map[string]bool // names, in the normal form by which a gate compares them
+	replace bool            // --replace: stored records may be lost
+	taken   map[string]bool // names in the batch, in NFC, as a gate compares them
 	vault   *vault.Session
 	place   string
 }
 
-// plan adds an argument to the batch. So what is wrong with any argument shows before the first file is sent.
+// plan adds a file or folder argument to the batch. All arguments are planned first, so a bad one is reported before any upload
+// starts.
 func (u *uploads) plan(name, file string) error {
 	if name == "" || strings.HasSuffix(name, "/") {
 		if file == "-" {
@@ -137,7 +138,7 @@ func (u *uploads) plan(name, file string) error {
 	return u.add(t)
 }
 
-// planFolder adds the files below a folder. It follows links to files, and none to folders, which could form a circle.
+// planFolder adds a folder's files recursively. It follows symlinks to files, but not to folders, which could form a cycle.
 func (u *uploads) planFolder(name, folder string) error {
 	name = strings.TrimSuffix(name, "/")
 	if name != "" {
@@ -188,8 +189,8 @@ func (u *uploads) add(t *transfer) error {
 	return nil
 }
 
-// list notes what the vault has under the names of the files in folders. A file that she names is never skipped: storing
-// it again mends damage that the vault has not noticed.
+// list fetches the vault's entries for the files found in folders, so that unchanged files can be skipped. A file named on the
+// command line is never skipped: uploading it again repairs damage that the vault has not noticed.
 func (u *uploads) list(ctx context.Context) error {
 	inFolders := slices.DeleteFunc(slices.Clone(u.files), func(t *transfer) bool { return t.named })
 	if len(inFolders) == 0 {
@@ -235,7 +236,7 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	return stored, nil
 }
 
-// storedByName is like stored for all uploads, but requests each file.
+// storedByName is like stored, but covers all uploads, and requests each file instead of listing folders.
 func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
 	stored := map[*transfer]vault.Item{}
 	for _, t := range u.files {
@@ -250,13 +251,13 @@ func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, e
 	return stored, nil
 }
 
-// confirmOverwriting asks before files are replaced at a vault that keeps no old versions.
+// confirmOverwriting prompts before files are overwritten at a vault that keeps no old versions.
 func (u *uploads) confirmOverwriting(ctx context.Context) error {
 	if u.replace || u.session.Yes || u.vault.Gate.Has(vault.FeatureDeleted) {
 		return nil
 	}
 	stored, err := u.stored(ctx, u.files)
-	if errors.Is(err, vault.UpstreamFailed) { // it may list no folders
+	if errors.Is(err, vault.UpstreamFailed) { // the upstream may not support listing folders
 		stored, err = u.storedByName(ctx)
 	}
 	if err != nil || len(stored) == 0 {
@@ -281,7 +282,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
 
-	// Hashing a huge file takes minutes. That is worthwhile only if the vault may have it already, from before its limit was lowered.
+	// Hashing a huge file takes minutes. Hash an oversized file only if the vault may already have it, from before its size limit
+	// was lowered.
 	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
 		return err
 	}

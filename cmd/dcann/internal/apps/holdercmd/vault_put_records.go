@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxPeek is how much of a stream is held in memory, to look for the stored records in it.
+// maxPeek is the number of bytes of a stream that are buffered to check that it contains the stored records.
 const maxPeek = 64 << 20
 
 // checkKeepsRecords refuses an upload that would delete records from a monthly file.
@@ -47,7 +47,7 @@ func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *sour
 		"To delete the stored records, add --replace", text.Counted(len(lacking), "record", "records"), u.strand, name.Shape)}
 }
 
-// storedIDs returns the IDs in a file of the vault. A damaged file has none, so that an upload can repair it.
+// storedIDs returns the record IDs in a file in the vault. It returns none for a damaged file, so that an upload can repair it.
 func (u *uploads) storedIDs(ctx context.Context, name shape.Name) (ids map[string]bool, err error) {
 	response, err := u.vault.Get(ctx, u.place, name.String())
 	if err == nil {
@@ -62,7 +62,7 @@ func (u *uploads) storedIDs(ctx context.Context, name shape.Name) (ids map[strin
 
 // recordIDs returns the IDs of the valid records in a file.
 func recordIDs(name shape.Name, content io.Reader) (map[string]bool, error) {
-	kind, _ := shape.Find(name.Shape) // ParseName has found it
+	kind, _ := shape.Find(name.Shape) // ParseName has checked that the shape exists
 	ids := map[string]bool{}
 	for line, err := range kind.Lines(content, name.Month) {
 		if err != nil {

@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// source is the local end of an upload. It keeps its own failure, which a transport would report as the vault's. If the file
-// changes, source withholds the last bytes, so that no vault stores a mixture of two versions.
+// source is the local side of an upload. It records its own read error, which the HTTP transport would otherwise report as a
+// vault failure. If the file changes, source withholds the last bytes, so that the vault never stores a mix of two versions.
 type source struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file
-	before fs.FileInfo // of file, before its first byte was read
+	before fs.FileInfo // file's metadata before the first read
 	offset int64
-	err    atomic.Pointer[fileError] // a transport reads in its own goroutine
+	err    atomic.Pointer[fileError] // atomic because the HTTP transport reads in its own goroutine
 }
 
 // sourceOf returns the source of a file that was just opened.
@@ -41,7 +41,7 @@ func (s *source) size() int64 {
 }
 
 func (s *source) Read(p []byte) (int, error) {
-	if s.offset > 0 && s.offset == s.size() { // the vault has it all, so a later change does not matter
+	if s.offset > 0 && s.offset == s.size() { // every byte has been sent, so a later change does not matter
 		return 0, io.EOF
 	}
 
@@ -73,14 +73,14 @@ func (s *source) digest() (string, error) {
 	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
 }
 
-// explain returns the cause of a failed upload if that is on this machine, and otherwise err. announced is the digest that
-// the vault was told, or empty.
+// explain returns the local cause of a failed upload if there is one, and otherwise err. announced is the digest that was sent to
+// the vault, or empty.
 func (s *source) explain(err error, announced string) error {
 	if local := s.err.Load(); local != nil {
 		return *local
 	}
 
-	if announced != "" && errors.Is(err, vault.Damaged) { // a write may leave the size and the time as they were
+	if announced != "" && errors.Is(err, vault.Damaged) { // a write can change the file without changing its size or mtime
 		if sum, _ := s.digest(); sum != announced {
 			return errChanged(s.file.Name())
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// exported is the result of dcann wallet export and import.
+// walletExportView is the result of dcann wallet export and import.
 type exported struct {
 	File   string `json:"file"`
 	Wallet string `json:"wallet"`
@@ -81,7 +81,7 @@ func runWalletExport(opts *walletExportOptions) error {
 	if opts.plain {
 		care = "It is not encrypted: whoever reads it has your keys"
 	}
-	if opts.file == program.Stdout { // with -o json too, nothing may follow the export there
+	if opts.file == program.Stdout { // nothing may follow the export on stdout, even with -o json
 		opts.session.Say("exported %s of %s. %s", text.Counted(files, "file", "files"), opts.session.Wallet, care)
 		return nil
 	}
@@ -136,15 +136,15 @@ func runWalletImport(opts *walletImportOptions) error {
 }
 
 func importWallet(s *program.Session, file string) (v exported, err error) {
-	if err := walletexport.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
+	if err := walletexport.CheckEmpty(s.Wallet); err != nil { // fail before prompting for a passphrase
 		return v, err
 	}
-	content, sealed, err := readExport(s, file)
+	content, encrypted, err := readExport(s, file)
 	if err != nil {
 		return v, err
 	}
 
-	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
+	v = exported{File: file, Wallet: string(s.Wallet), Sealed: encrypted}
 	if v.Sealed {
 		if content, err = s.Keyring().Unseal(file, content); err != nil {
 			return v, errtag.Usage(fmt.Errorf("%s: %w", file, err))
@@ -154,9 +154,10 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 	return v, err
 }
 
-// readExport reads a file of dcann wallet export. It refuses another file by its beginning or its size, before it reads on.
-func readExport(s *program.Session, file string) (content []byte, sealed bool, _ error) {
-	const limit = walletexport.MaxExport / 2 * 3 // the armor of a seal adds a third
+// readExport reads a file written by dcann wallet export. It checks the header and the size first, to reject other files without
+// reading them in full.
+func readExport(s *program.Session, file string) (content []byte, encrypted bool, _ error) {
+	const limit = walletexport.MaxExport / 2 * 3 // the ASCII armor of an encrypted export adds a third
 	in := s.Stdin
 	if file != "-" {
 		f, err := os.Open(file)
@@ -173,8 +174,8 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 		return nil, false, errtag.Usage(err)
 	}
 	_, err = keyfile.Parse(start)
-	sealed = errors.Is(err, keyfile.ErrSealed)
-	if !sealed {
+	encrypted = errors.Is(err, keyfile.ErrSealed)
+	if !encrypted {
 		if err := walletexport.CheckStart(start); err != nil {
 			return nil, false, err
 		}
@@ -186,5 +187,5 @@ func readExport(s *program.Session, file string) (content []byte, sealed bool, _
 	}
 
 	content, err = input.ReadLimited(r, file, limit)
-	return content, sealed, err
+	return content, encrypted, err
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkSheetFlags refuses the flags and arguments that do not go with --new-sheet and --lost-sheet.
+// checkSheetFlags rejects flags and arguments that conflict with --new-sheet or --lost-sheet. replaces is whether --new-sheet was
+// given.
 func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	switch {
 	case !replaces && opts.lostSheet:
@@ -38,7 +39,7 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	return nil
 }
 
-// openNewSheet reads the file of --new-sheet, if it exists. It is never written over.
+// openNewSheet prepares the --new-sheet file. If the file exists, it loads the sheet from it: the file is never overwritten.
 func openNewSheet(s *program.Session, file string) (*holder.NewSheet, error) {
 	next := &holder.NewSheet{File: file}
 	next.Save = func(paper sheet.Sheet) error {
@@ -88,7 +89,7 @@ func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.NewSheet, err er
 	opts.session.Say("WARNING: the new sheet in %s %s. Keep %s, and repeat the command until it succeeds", next.File, state, keep)
 }
 
-// sayHowToKeep says what to do with both sheets after a replacement.
+// sayHowToKeep tells the holder what to do with the old and the new recovery sheet after a replacement.
 func sayHowToKeep(s *program.Session, done *holder.Replaced) {
 	s.Say("print the new sheet, %s, and then delete that file: whoever has it can take over the passport", done.File)
 	s.Say("if you have the old sheet, mark it as replaced, and keep it: a registry that is restored from a backup may know only that one")

@@ -111,7 +111,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		opts.claim.Choose = func(changes []holder.Change) (holder.Undo, error) { return chooseUndo(ctx, opts, changes) }
 		run = recoverWallet
 	}
-	if opts.newSheet != "" && !opts.lostSheet { // the replacement locks that device out, so there is nothing left to undo
+	if opts.newSheet != "" && !opts.lostSheet { // a new sheet locks the other device out, so don't advise an undo
 		opts.changedElsewhere = "another device had changed the passport. If that was not you, " +
 			"check dcann strand list, dcann grant list and dcann vault ls --deleted"
 	}
@@ -121,7 +121,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 	return err
 }
 
-// keyFilesOf returns the key files of a wallet directory, as far as it can be read.
+// keyFilesOf returns the paths of a wallet directory's key files, ignoring errors.
 func keyFilesOf(dir wallet.Dir) (files []string) {
 	names, _ := dir.Keys()
 	for _, name := range names {
@@ -131,7 +131,7 @@ func keyFilesOf(dir wallet.Dir) (files []string) {
 	return files
 }
 
-// readRecovery sets the passport and the key of r.
+// readRecovery sets r's passport and recovery key, from a recovery sheet or, with --key, from a DID and a key file.
 func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg, keyFile string) (err error) {
 	if keyFile != "" {
 		r.Passport, err = program.ParseID(arg)
@@ -165,7 +165,8 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg,
 	return err
 }
 
-// chooseUndo is holder.Claim.Choose.
+// chooseUndo implements holder.Claim.Choose. It lists the passport's recent changes, and picks the first one to undo from --undo
+// or by prompting.
 func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (holder.Undo, error) {
 	s := opts.session
 	undo := opts.undo
@@ -176,11 +177,11 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 			s.Say("  %s", effect.Text)
 		}
 		if asks {
-			hers, err := s.Ask(ctx, "Was that you?")
-			if err == nil && !hers && opts.claim.KeepKeys {
+			byHolder, err := s.Ask(ctx, "Was that you?")
+			if err == nil && !byHolder && opts.claim.KeepKeys {
 				s.Say("--keep-keys would keep the thief's device, so all other devices will be removed. Add yours again afterwards")
 			}
-			if err != nil || !hers {
+			if err != nil || !byHolder {
 				return holder.Undo{From: c.Op, Theft: true}, err
 			}
 		}
@@ -197,8 +198,8 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 	return holder.Undo{From: registry.OpID(undo)}, nil
 }
 
-// errUndoNeeded prints the command for each choice, and returns the error that asks for one. There is no default, because a
-// stolen device signs with the same key as its owner.
+// errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
+// There is no default, because a thief signs with the same device key as the owner.
 func errUndoNeeded(opts *walletRecoverOptions, changes []holder.Change) error {
 	s := opts.session
 	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }
@@ -231,7 +232,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		sayHowToKeep(s, done.NewSheet)
 	}
 
-	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
+	// An unreachable vault is only a warning: the registry enforces the recovery, and rerunning the command would replace the
+	// keys again.
 	moves, err := p.Moves.Unfinished(ctx)
 	if err != nil {
 		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)

@@ -1,5 +1,6 @@
-// Package orginit has what dcann gate init and dcann connector init share: the keys, the trusted registries and the registration
-// of an organisation, in the directory of its server's settings. No step replaces a file, so each can be repeated.
+// Package orginit implements the steps that dcann gate init and dcann connector init share: generating keys, choosing the trusted
+// registries and registering the organisation. The files go in the server's configuration directory. No step overwrites a file,
+// so every step can be rerun.
 package orginit
 
 import (
@@ -33,14 +34,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The keys in a Dir.
+// Names of the key files in a Dir.
 const (
 	RotationFile  = "rotation.pem"
 	SignFile      = "sign.pem"
 	backupKeyFile = "backup-key.txt"
 )
 
-// Dir is the directory that an init command fills.
+// Dir is the configuration directory that an init command writes to.
 type Dir struct {
 	Session *program.Session
 	Name    string
@@ -49,7 +50,7 @@ type Dir struct {
 // Path returns the path of a file in the directory.
 func (d Dir) Path(name string) string { return filepath.Join(d.Name, name) }
 
-// Create makes the directory, and writes each of these files that it lacks.
+// Create creates the directory, and writes each of the files that does not exist yet.
 func (d Dir) Create(files map[string][]byte) error {
 	if err := durable.MakeDir(d.Name, 0o700); err != nil {
 		return errtag.Usagef("--dir: %w", err)
@@ -62,7 +63,7 @@ func (d Dir) Create(files map[string][]byte) error {
 	return nil
 }
 
-// Country returns the country of an organisation. Without one, it returns that of the registry.
+// Country returns the country of the organisation id, or the registry's country if id is empty.
 func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, error) {
 	if id != "" {
 		return id.Country(), nil
@@ -71,8 +72,8 @@ func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, err
 	return at.Country, err
 }
 
-// Register registers the organisation r under a name, with the domain of its server's URL and the key in SignFile. A repetition
-// gets the same identifier.
+// Register registers r as an organisation with the given name, the domain of serverURL and the signing key in SignFile. Repeating
+// the call returns the same identifier.
 func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
@@ -97,7 +98,7 @@ func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, 
 	return result.ID, err
 }
 
-// Record returns the current record of an organisation that must have a role.
+// Record returns the current record of the organisation id. It fails if the organisation lacks role.
 func (d Dir) Record(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
 	c, err := d.Session.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
@@ -111,7 +112,7 @@ func (d Dir) Record(ctx context.Context, id registry.ID, role registry.Role) (wi
 	return r, err
 }
 
-// PrintKeyAdvice names the keys that are still in the directory, and belong elsewhere.
+// PrintKeyAdvice tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
 func (d Dir) PrintKeyAdvice(w io.Writer) {
 	if _, err := os.Stat(d.Path(RotationFile)); err == nil {
 		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationFile))
@@ -121,7 +122,7 @@ func (d Dir) PrintKeyAdvice(w io.Writer) {
 	}
 }
 
-// Render fills in the template of a settings file, in which the function yaml quotes a value.
+// Render executes the template of a configuration file. The template can call the function yaml to quote a value.
 func Render(source string, values any) ([]byte, error) {
 	var text bytes.Buffer
 	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(source))
@@ -129,7 +130,8 @@ func Render(source string, values any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Trust returns the settings with which a server trusts the same registries as this command. It adds the files that they name.
+// TrustSettings returns the settings that make a server trust the same registries as this command. It adds the trust file or the
+// zone root that they name to files.
 func (d Dir) Trust(files map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}
@@ -170,7 +172,8 @@ func MakeKey(path string) error {
 	return wallet.CreateKey(path, key)
 }
 
-// MakeBackupKey returns the recipient of an organisation's backups, if its country needs one. id may be empty.
+// MakeBackupKey creates the age key for an organisation's backups, unless it exists, and returns its public key. It returns "" if
+// the country does not require encrypted backups. If id is empty, the registry's country applies.
 func (d Dir) MakeBackupKey(ctx context.Context, id registry.ID) (recipient string, _ error) {
 	country, err := d.Country(ctx, id)
 	if err != nil || !backups.NeedsEncryption(country) {

@@ -1,4 +1,4 @@
-// Package orgrole passes the settings of an organisation's server on to package orgserver.
+// Package orgrole adapts the command-line settings of an organisation's server, such as a gate, to package orgserver.
 package orgrole
 
 import (
@@ -18,25 +18,26 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is a settings.Role for a Kind with an Organisation.
+// Role is like settings.Role, for a server that an organisation runs. New and NewKeyVerified convert it to a settings.Role.
 type Role interface {
 	settings.Reader
 	Open(context.Context, *Env) (*orgserver.Parts, error)
 }
 
-// Env is what a Role gets when it is opened.
+// Env is the argument of Role.Open: the server's settings and the orgserver.Server that hosts it.
 type Env struct {
 	*settings.Settings
 	*orgserver.Server
 }
 
-// New returns the role of a server that opens at once.
+// New returns a settings.Role that opens own immediately.
 func New(own Role) settings.Role { return &role{Role: own} }
 
-// Proved returns the role of a server that opens under orgserver.Proved. The errors of its Load are usage errors.
+// NewKeyVerified returns a settings.Role that opens own only once the organisation's verified record lists the server's signing
+// key. Errors from own.Load become usage errors.
 func Proved(own Role) settings.Role { return &role{Role: own, proved: true} }
 
-// Unwrap returns the argument of New or Proved.
+// Unwrap returns the Role that was passed to New or NewKeyVerified.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
 
 type role struct {
@@ -89,8 +90,8 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	return s.Open(ctx, open)
 }
 
-// OpenRows opens the database of --store, or the file at path if that is empty. No message shows the URL, which may hold
-// a password.
+// OpenRows opens the PostgreSQL database at the URL store (--store), or the embedded database at path if store is empty. Errors
+// omit the URL, which may contain a password.
 func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 	if store == "" {
 		rows, err := boltdb.Open(path)
@@ -107,8 +108,8 @@ func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 	return rows, nil
 }
 
-// RemoteError is the error of a store on another server. That may only be late, so a service manager tries again,
-// unless the setting is malformed.
+// RemoteError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything else is
+// Unavailable, so that a service manager retries: the other server may still be starting.
 func RemoteError(flag string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
 		return errtag.Usagef("%s: %v", flag, err)

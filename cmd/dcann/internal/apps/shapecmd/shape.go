@@ -1,4 +1,5 @@
-// Package shapecmd has dcann shape, which shows the shapes of records and checks files against them. It needs no network.
+// Package shapecmd implements dcann shape, which shows record schemas (shapes) and validates files against them. It works
+// offline.
 package shapecmd
 
 import (

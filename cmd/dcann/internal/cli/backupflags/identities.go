@@ -13,19 +13,19 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// maxKeyFile is the size of the largest file of recipients or identities, in bytes.
+// maxKeyFile is the maximum size in bytes of an age recipients or identity file.
 const maxKeyFile = 1 << 20
 
-// Identities is the flag --identity.
+// Identities holds the paths given with --identity.
 type Identities []string
 
-// AddTo gives a command the flag.
+// AddTo registers --identity on c.
 func (files *Identities) AddTo(c *cobra.Command) {
 	c.Flags().StringArrayVar((*[]string)(files), "identity", nil,
 		"age identity `file` to decrypt the backup, or - for standard input; can be repeated")
 }
 
-// Input returns a reader of backups with these keys.
+// Input returns a backups.Input that decrypts backups with these identity files.
 func (files Identities) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
 		if settings.IsAgeSecret(path) {
@@ -40,7 +40,7 @@ func (files Identities) Input(s *program.Session, where settings.BackupSettings)
 	return &backups.Input{Env: Env(s, where), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
 }
 
-// readIdentities reads a file of age-keygen, or standard input for "-". The file may be encrypted with a passphrase.
+// readIdentities reads an age identity file, or standard input for "-". The file may be encrypted with a passphrase.
 func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 	var saved []byte
 	var err error

@@ -1,5 +1,5 @@
-// Package backupflags has the flags and the output that the backup and restore commands of all servers share. It turns the flags
-// into the options of internal/backups.
+// Package backupflags provides the flags and output shared by all servers' backup and restore commands. It converts the flags to
+// the options of internal/backups.
 package backupflags
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Env returns the environment of a command's backup or restore.
+// Env returns the backups.Env for a backup or restore command: its clock, messages, bucket options and timeouts.
 func Env(s *program.Session, where settings.BackupSettings) backups.Env {
 	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.ServerOptions()}
 	if s.RetryIsGiven() {
@@ -34,7 +34,7 @@ func Env(s *program.Session, where settings.BackupSettings) backups.Env {
 	return env
 }
 
-// Output has the flags of a backup command.
+// Output holds the flags of a backup command.
 type Output struct {
 	backups.Output
 	defaultDir                  string
@@ -61,7 +61,7 @@ To schedule backups, use the packaged systemd timer: see backups.md in the manua
 use --every, which keeps running and retries failed backups. After a restart, the interval counts
 from the newest backup.`
 
-// AddTo gives a command the flags and their help. The command calls Configure before all other methods.
+// AddTo registers the flags and their help on c. The command must call Configure before it uses o.
 func (o *Output) AddTo(c *cobra.Command) {
 	c.Long += outputHelp
 	o.MinFree = backups.DefaultMinFree
@@ -79,7 +79,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
 }
 
-// Configure completes the flags with the server's settings, and checks them.
+// Configure fills in defaults from the server's settings, and validates the flags.
 func (o *Output) Configure(s *program.Session, where settings.BackupSettings) error {
 	o.Env = Env(s, where)
 	o.Stdout = s.Stdout
@@ -90,7 +90,7 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
 		o.Dir = cmp.Or(where.Dir, o.defaultDir)
 	}
-	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // no message may repeat it: it can have a key
+	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // never print the URL, which may contain credentials
 		return errtag.Usagef("the backup location is neither a directory nor a bucket: %w", err)
 	}
 
@@ -121,13 +121,13 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 	return nil
 }
 
-// AddIncrementalFlag gives a command the flag with the interval of its incremental job. See Run.
+// AddIncrementalFlag registers the flag that sets the interval of the command's incremental backups. See Run.
 func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
 	o.incrementalFlag = name
 	c.Flags().DurationVar(&o.IncrementalEvery, name, 0, usage)
 }
 
-// SaveAndPrint makes one backup, and prints its path if it got a dated name.
+// SaveAndPrint takes one backup, and prints its path if the file name was generated (--dir).
 func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from backups.Source) error {
 	saved, err := o.Save(ctx, from)
 	if err != nil || o.To == "-" {
@@ -140,7 +140,8 @@ func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from back
 	})
 }
 
-// readRecipients returns the keys of the settings and of the flags. Neither replaces the other: the operator may restore with any.
+// readRecipients returns the age public keys from both the settings and the flags. The flags do not override the settings,
+// because the operator may want to restore with any of the keys.
 func (o *Output) readRecipients(where settings.BackupSettings) ([]age.Recipient, error) {
 	all, err := where.ParseRecipients()
 	if err != nil {

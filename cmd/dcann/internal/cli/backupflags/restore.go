@@ -18,12 +18,12 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Restore has the flags and the argument of a restore command.
+// Restore holds the flags and the argument of a restore command.
 type Restore struct {
 	backups.Choice
 	Rehearsal  backups.Rehearsal
 	Rehearsing bool
-	PlansNamed bool // --plan works with a single backup too
+	PlansNamed bool // allow --plan when SOURCE is a single backup
 
 	session    *program.Session
 	identities Identities
@@ -48,7 +48,7 @@ If two timelines overlap, as after starting a server on a test restore, you must
 point. It retries an unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes
 that limit.`
 
-// AddTo gives a command the flags, their help, and the optional argument SOURCE. The command calls Begin, Locate and Finish.
+// AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Begin, Locate and Finish.
 func (r *Restore) AddTo(c *cobra.Command) {
 	c.Long += restoreHelp
 	c.Args = cli.AtMost("SOURCE")
@@ -69,12 +69,12 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	program.MetricsFile.Declare(f, "metrics-file")
 }
 
-// Begin connects the options to a session, and refuses flags that do not go together.
+// Begin binds r to a session, and rejects conflicting flags.
 func (r *Restore) Begin(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan
-	r.Rehearsing = f.Changed("rehearse") // also if it is empty, so that an unset variable never starts a real restore
+	r.Rehearsing = f.Changed("rehearse") // even if empty: an unset variable must not start a real restore
 	r.Rehearsal.Env = backups.Env{Now: s.Now, Say: s.Say}
 	r.Rehearsal.Began = s.Now()
 	r.Rehearsal.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
@@ -91,7 +91,8 @@ func (r *Restore) Begin(s *program.Session) error {
 	return nil
 }
 
-// Locate reads the command's arguments. An empty argument is not the default, so that an unset variable restores nothing.
+// Locate determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
+// unset shell variable restores nothing.
 func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 	r.Input = r.identities.Input(r.session, where)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
@@ -118,7 +119,7 @@ func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 	return err
 }
 
-// Finish closes the connections, records the outcome of the whole command, and returns it with any advice.
+// Finish closes the connections, records the outcome of an unattended test restore, and returns outcome with any advice added.
 func (r *Restore) Finish(ctx context.Context, server string, outcome error) error {
 	if r.Input != nil {
 		r.Close()
@@ -126,8 +127,8 @@ func (r *Restore) Finish(ctx context.Context, server string, outcome error) erro
 	return r.Rehearsal.Record(ctx, server, r.AdviseOlder(outcome))
 }
 
-// TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone:
-// a guess could lose hours of data.
+// TimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
+// wrong guess could lose hours of data.
 func TimeFlag(c program.Command, name string) (time.Time, error) {
 	flag := c.Flags().Lookup(name)
 	if !flag.Changed {
@@ -145,7 +146,7 @@ func TimeFlag(c program.Command, name string) (time.Time, error) {
 		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
 }
 
-// printPlan prints a plan as the result of --plan, and otherwise as messages.
+// printPlan prints the restore plan: as the command's result with --plan, and otherwise as progress messages.
 func (r *Restore) printPlan(plan backups.Description) error {
 	if r.PlanOnly {
 		return r.show(plan, plan.Lines()...)

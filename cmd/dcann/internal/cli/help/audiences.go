@@ -4,14 +4,14 @@ import "github.com/spf13/cobra"
 
 // audience is one kind of user.
 type audience struct {
-	name, singular string // in dcann help NAME
-	title          string // in the heading of its group
-	commands       string // that dcann --help describes in its group, in the order of use
-	byName         string // further commands of its group, which dcann --help only names
-	steps          string // its page; indented lines are shell commands
+	name, singular string // the names for dcann help NAME
+	title          string // used in the heading of the command group
+	commands       string // commands that dcann --help describes, in the order of use
+	byName         string // further commands, which dcann --help lists only by name
+	steps          string // the help page; indented lines are shell commands
 }
 
-// page returns a help topic: a command that has only a help.
+// page returns the audience's help topic, a cobra command with help text and nothing to run.
 func (a audience) page() *cobra.Command {
 	return &cobra.Command{Use: a.name, Aliases: []string{a.singular}, Short: "first steps for " + a.title, Long: a.steps}
 }
@@ -22,7 +22,7 @@ Set the URL of your country's registry.
   export DCANN_REGISTRY=https://registry.example
 `
 
-// audiences begins with the users of the registry. Each command belongs to one audience.
+// audiences lists the audiences in the order of dcann --help. Each command belongs to one audience.
 var audiences = []audience{{
 	name: "operators", singular: "operator", title: "registry operators",
 	commands: "cluster serve country policy backup restore zone health",

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann/clitest derives
-// it from the call graph.
+// flagsRead lists the global flags that each runnable command reads, as lines of the form "COMMAND: FLAG…". TestGlobalFlags in
+// cmd/dcann/clitest generates it from the call graph.
 //
 //go:embed flags.txt
 var flagsRead string
 
-// GlobalFlags returns the global flags that c reads. The root refuses most others.
+// GlobalFlags returns the global flags that c reads. The root command rejects most other global flags.
 func GlobalFlags(c *cobra.Command) *pflag.FlagSet {
 	_, line, _ := strings.Cut(flagsRead, "\n"+c.CommandPath()+":")
 	line, _, _ = strings.Cut(line, "\n")

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// Install gives a complete command tree its help and its aliases.
+// Install adds the help topics, the help command, the usage format and the aliases to root. Call it once all commands are added.
 func Install(root *cobra.Command) {
 	for _, a := range audiences {
 		root.AddCommand(a.page())
@@ -30,10 +30,10 @@ func Install(root *cobra.Command) {
 	})
 }
 
-// synonyms are the names that mean the same in every group.
+// synonyms maps a command name to its alias, in every group.
 var synonyms = map[string]string{"list": "ls", "ls": "list", "remove": "rm", "rm": "remove"}
 
-// addAliases lets each command below group answer to its synonym, unless another command of its group has that name.
+// addAliases gives each command under group its synonym as an alias, unless a sibling already uses that name.
 func addAliases(group *cobra.Command) {
 	for _, c := range group.Commands() {
 		other, ok := synonyms[c.Name()]
@@ -52,7 +52,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // such a command stands for a group that this build lacks
+			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // DisableFlagParsing marks a stub for a group not in this build
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
@@ -61,8 +61,8 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 	}
 }
 
-// usage returns the part of a command's help that follows its description. scripts/e2e/compat and scripts/release read
-// the headings.
+// usage returns the part of a command's help that follows its description. scripts/e2e/compat and scripts/release parse the
+// headings.
 func usage(c *cobra.Command) string {
 	var sections []string
 	add := func(heading, body string) {
@@ -93,25 +93,25 @@ func usage(c *cobra.Command) string {
 	return strings.Join(sections, "\n\n")
 }
 
-// FlagUsages returns the rows of a help for these flags. A switch has only its name there, without pflag's [=true|false].
+// FlagUsages formats flags for a help page. A boolean flag is shown by name only, without pflag's [=true|false].
 func FlagUsages(flags *pflag.FlagSet) string {
 	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
 	shown.SortFlags = flags.SortFlags
 	flags.VisitAll(func(f *pflag.Flag) {
 		row := *f
 		if f.Value.Type() == "bool" {
-			row.Value = struct{ pflag.Value }{f.Value} // hides the method by which pflag knows a switch
+			row.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag from pflag
 		}
 		shown.AddFlag(&row)
 	})
 	return shown.FlagUsages()
 }
 
-// Group is a list of commands in a help.
+// Group is a list of commands under one heading of a help page.
 type Group struct {
 	Heading   string
 	Commands  []*cobra.Command
-	described int // so many of the first commands get a row; the others are only named
+	described int // number of leading Commands shown with a description; the rest are only named
 }
 
 func (g Group) rows() string {
@@ -134,7 +134,7 @@ func (g Group) rows() string {
 	return rows.String()
 }
 
-// Groups returns the commands below c as its help lists them. The root has a group for each audience.
+// Groups returns c's subcommands, grouped as its help lists them. The root command has one group per audience.
 func Groups(c *cobra.Command) (groups []Group) {
 	rest := slices.DeleteFunc(slices.Clone(c.Commands()), func(below *cobra.Command) bool {
 		return !below.IsAvailableCommand() && below.Name() != "help"
@@ -154,8 +154,8 @@ func Groups(c *cobra.Command) (groups []Group) {
 	return append(groups, Group{Heading: "Other Commands", Commands: rest})
 }
 
-// take removes the named commands from a list, and returns them. It skips a name that the list lacks, as in a program without
-// the applications.
+// take removes the named commands from the list, and returns them. It skips missing names, as in a build without the
+// applications.
 func take(commands *[]*cobra.Command, names string) (taken []*cobra.Command) {
 	for name := range strings.FieldsSeq(names) {
 		if i := slices.IndexFunc(*commands, func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {

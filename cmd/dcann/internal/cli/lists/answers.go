@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Answer is the answer to one item. With -o json it is printed as a wire.ResolveLine with the line's number.
+// Answer is the result for one item. With -o json, it is printed like a wire.ResolveLine, with the line number added.
 type Answer struct {
 	Line    int           `json:"line"`
 	ID      string        `json:"id"`
@@ -17,21 +17,21 @@ type Answer struct {
 	Record  any           `json:"record,omitempty"` // a *wire.Record or a *resolver.Result
 	Problem *wire.Problem `json:"problem,omitzero"`
 
-	Strand    registry.Digest `json:"strand,omitzero"`    // that a statement is about
-	Op        registry.OpID   `json:"op,omitzero"`        // the name of that statement
-	Path      string          `json:"path,omitzero"`      // of the strand, if it is known
-	Unchanged bool            `json:"unchanged,omitzero"` // the statement was in force already
+	Strand    registry.Digest `json:"strand,omitzero"`    // the strand that a provider's statement refers to
+	Op        registry.OpID   `json:"op,omitzero"`        // the statement's ID
+	Path      string          `json:"path,omitzero"`      // the strand's path, if known
+	Unchanged bool            `json:"unchanged,omitzero"` // the statement was already in force
 
 	Shown *wire.Record `json:"-"` // nil if there is no record
 }
 
-// RefusedLine returns the answer for an identifier that has failed with err.
+// FailedAnswer returns the Answer for the identifier text, whose lookup failed with err.
 func RefusedLine(text string, err error) Answer {
 	p := wire.ProblemOf(err)
 	return Answer{ID: text, Status: p.Status, Problem: &p}
 }
 
-// Refusal returns why there is no result, or nil.
+// Failure returns the reason why the item has no result, or nil if it has one.
 func (a Answer) Refusal() *registry.Error {
 	switch {
 	case a.Shown != nil, a.Op != "":
@@ -42,10 +42,11 @@ func (a Answer) Refusal() *registry.Error {
 	return a.Problem.Err()
 }
 
-// Resolver calls report with the answer to each item, in their order. All have an identifier.
+// Resolver calls report with the result of each item, in order. Every item must have a valid identifier.
 type Resolver func(ctx context.Context, items []Item, report func(Answer) error) error
 
-// All is the Resolver for items of which some have no identifier. It answers these itself.
+// ResolveAll is like calling resolve, but also accepts items with an invalid identifier, which it reports as failed without
+// resolving them.
 func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item, Answer) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found Answer) error {
@@ -72,7 +73,7 @@ func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item,
 	})
 }
 
-// InOrder works on several items at once, and reports their answers in the order of the items. It ends at the first error.
+// MapInOrder calls one for up to atOnce items concurrently, and reports the results in input order. It stops at the first error.
 func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (Answer, error),
 	report func(Answer) error) error {
 	var work sync.WaitGroup

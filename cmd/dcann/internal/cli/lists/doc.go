@@ -1,2 +1,2 @@
-// Package lists answers a list of identifiers in batches, as text, JSON or CSV.
+// Package lists runs a command on a list of identifiers in batches, and prints the results as text, JSON or CSV.
 package lists

@@ -21,12 +21,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Help is the help of all commands that take a list.
+// Help is the help paragraph shared by all commands that accept a list.
 const Help = `A list is a file, or - for standard input, with one identifier per line. It can also be a CSV export
 from a spreadsheet, with any title, header and extra columns. The identifier column is detected
 automatically; if there are several, choose one with --column.`
 
-// Flags are the flags of a command that takes a list.
+// Flags holds the flags of a command that accepts a list.
 type Flags struct {
 	column, Out string
 }
@@ -43,7 +43,7 @@ func (l *Flags) Add(f *pflag.FlagSet) {
 	program.Results.Declare(f, "out")
 }
 
-// CheckColumn refuses the flags for columns if no argument is a list.
+// CheckColumn rejects --column and --strand-column if no argument is a list.
 func (l *Flags) CheckColumn(s *program.Session, args []string) error {
 	if slices.ContainsFunc(args, IsList) {
 		return nil
@@ -51,8 +51,8 @@ func (l *Flags) CheckColumn(s *program.Session, args []string) error {
 	return s.RefuseTyped("without a list file", "column", "strand-column")
 }
 
-// IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its
-// name looks like that of a file.
+// IsList reports whether arg names a list rather than an identifier. A missing file is still a list if it has a text or
+// spreadsheet extension.
 func IsList(arg string) bool {
 	if strings.HasPrefix(strings.ToLower(input.Token(arg)), "did:") {
 		return false
@@ -65,17 +65,17 @@ func IsList(arg string) bool {
 // Item is a row of a list, with its identifier.
 type Item struct {
 	table.Row
-	Text string // the identifier; as it was written if it is none
+	Text string // the normalised identifier, or the cell's text if it is invalid
 	ID   registry.ID
-	Err  error // why text is no identifier
+	Err  error // why Text is not a valid identifier
 
-	Header []string // of the row's list; nil if that has none, or for an argument
+	Header []string // the list's header; nil if there is none, or the item is an argument
 
-	column int // of the identifier
+	column int // index of the identifier's column
 }
 
 func newItem(row table.Row, column int) Item {
-	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD") // answers quote the text, and JSON is UTF-8
+	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD") // results quote the text, and JSON must be UTF-8
 	if text == "" {
 		return Item{Row: row, column: column, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
 	}
@@ -86,24 +86,24 @@ func newItem(row table.Row, column int) Item {
 	return Item{Row: row, Text: text, ID: id, Err: err, column: column}
 }
 
-// Reader reads the items that the arguments of a command name, one after the other. An identifier among the arguments
-// counts as a line, and the lines of each list are numbered on from there.
+// Reader iterates over the items in a command's arguments, which are identifiers or list files. Line numbers run on across
+// arguments, and an identifier argument counts as one line.
 type Reader struct {
 	session *program.Session
 	column  string
-	Args    []string // those that are not begun
+	Args    []string // arguments not yet read
 
-	Table *table.Table // the list that is being read, or was read last
-	Name  string       // of that list
-	file  *os.File     // of that list; nil for standard input
-	ended bool         // that list has no more
-	size  int64        // of that list in bytes; 0 if it is not known
+	Table *table.Table // the current list, or the last one read
+	Name  string       // the current list's name
+	file  *os.File     // the current list's file; nil for standard input
+	ended bool         // the current list is exhausted
+	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	offset, line int // the number of lines before that list, and of the last line
+	offset, line int // lines before the current list; number of the last line read
 }
 
-// Open begins the first list, if the arguments begin with one. Its errors are usage errors.
+// Open returns a Reader for args, and opens the first argument if it is a list. Any error is a usage error.
 func Open(s *program.Session, args []string, flags Flags) (*Reader, error) {
 	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
 	for _, arg := range args {
@@ -154,7 +154,8 @@ func (l *Reader) begin() (err error) {
 		return err
 	}
 
-	// A CSV result names its encoding before the first row, so check the whole file. A pipe cannot be read twice.
+	// CSV output declares its encoding with a BOM before the first row, so check the whole file now. A pipe cannot be read twice,
+	// and is not checked.
 	if f, ok := in.(io.ReaderAt); ok && l.size > 0 && l.session.Output == "csv" && !l.Table.IsUTF8 {
 		_, err := io.Copy(io.Discard, transform.NewReader(io.NewSectionReader(f, 0, l.size), encoding.UTF8Validator))
 		l.Table.IsUTF8 = err == nil
@@ -164,7 +165,8 @@ func (l *Reader) begin() (err error) {
 	return nil
 }
 
-// sayLayout names the lines that get no answer. A first row without an identifier looks like a title.
+// sayLayout reports the title and header lines that were skipped, because a first row without an identifier can be mistaken for a
+// title.
 func (l *Reader) sayLayout() {
 	if title := l.Table.Title; len(title) > 0 {
 		skipped := fmt.Sprintf("line %d was", title[0].Line)
@@ -222,13 +224,14 @@ func (l *Reader) Next() (Item, error) {
 	}
 }
 
-// A batch has at most BatchItems items, and ends with the row that takes it to batchBytes.
+// A batch has at most BatchItems items, and ends early once its rows reach batchBytes.
 const (
 	BatchItems = 1000
 	batchBytes = 4 << 20
 )
 
-// batch returns the next items. They count also beside an error, which is io.EOF at the end.
+// batch reads the next batch of items. The items are valid even if the error is not nil. The error is io.EOF at the end of the
+// input.
 func batch(next func() (Item, error)) (items []Item, err error) {
 	for size := 0; len(items) < BatchItems && size < batchBytes; {
 		it, err := next()
@@ -243,7 +246,7 @@ func batch(next func() (Item, error)) (items []Item, err error) {
 	return items, nil
 }
 
-// lines estimates how many lines there are in all. It returns 0 if that is not known.
+// lines estimates the total number of input lines. It returns 0 if that is unknown.
 func (l *Reader) lines() int {
 	if l.size == 0 || l.read == 0 || len(l.Args) > 0 {
 		return 0
@@ -254,7 +257,7 @@ func (l *Reader) lines() int {
 // Close closes the file that is being read.
 func (l *Reader) Close() {
 	if l.file != nil {
-		_ = l.file.Close() // it was only read
+		_ = l.file.Close() // opened read-only
 		l.file = nil
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/table"
 )
 
-// spool keeps items in a temporary file, so that they can be read a second time. A list may come from a pipe, and may
-// be larger than the memory.
+// spool stores items in a temporary file, so that they can be read a second time. A list may come from a pipe, and may not fit in
+// memory.
 type spool struct {
 	path string
 
@@ -20,7 +20,7 @@ type spool struct {
 	decoder *gob.Decoder // nil until the first item is read
 }
 
-// spooled has the arguments of newItem.
+// spooled is the stored form of an Item: the arguments of newItem.
 type spooled struct {
 	Row    table.Row
 	Column int
@@ -32,7 +32,7 @@ func (s *spool) add(it Item) (err error) {
 		if err != nil {
 			return err
 		}
-		_ = os.Remove(s.path) // so a killed run leaves no copy of the list; on Windows, close removes the file
+		_ = os.Remove(s.path) // so that a killed run leaves no copy; on Windows, close removes the file
 		s.buffer = bufio.NewWriter(s.file)
 		s.encoder = gob.NewEncoder(s.buffer)
 	}

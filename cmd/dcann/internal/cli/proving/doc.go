@@ -1,2 +1,2 @@
-// Package proving finds the trust file or root zone of a command, and resolves records with proof.
+// Package proving locates a command's trust file or root zone, and looks up records and verifies their proofs against it.
 package proving

@@ -20,30 +20,30 @@ import (
 
 const (
 	retryPause = 200 * time.Millisecond
-	quickRetry = time.Second // how long after its start a row is retried even without --retry, since nodes limit the rate
+	quickRetry = time.Second // a row is retried this long even without --retry, because nodes rate-limit
 
-	// deadSilence is how long a row waits for a country that has used up its retry time. The fetch continues, so that later
-	// rows succeed once the country is back.
+	// deadCountryTimeout is how long a row waits for a country that has used up its retry time. The fetch continues in the
+	// background, so that later rows succeed once the country is back.
 	deadSilence = 3 * time.Second
 )
 
-// provingAtOnce is how many identifiers of a list are under way.
+// provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// Each is a lists.Resolver. With keepGoing, an outage that outlasts --retry is the answer for its country's rows. Otherwise
-// it ends the list.
+// ListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
+// that country's rows. Otherwise it aborts the list.
 func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	return p.EachWith(ListOptions{KeepGoing: keepGoing})
 }
 
-// ListOptions are the options of EachWith.
+// ListOptions are the options of ListResolverWith.
 type ListOptions struct {
 	KeepGoing bool
-	After     *resolver.Cursor // asks for the tokens of each result; may be nil
-	Published bool             // the changes that matter are known to be published, so no row waits for the next checkpoint
+	After     *resolver.Cursor // passed as resolver.Query.After; may be nil
+	Published bool             // the relevant changes are already published, so don't wait for the next checkpoint
 }
 
-// EachWith is Each with all options.
+// ListResolverWith is like ListResolver, with more options.
 func (p *Prover) EachWith(o ListOptions) lists.Resolver {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
@@ -80,11 +80,11 @@ func (p *Prover) EachWith(o ListOptions) lists.Resolver {
 	}
 }
 
-// findRow looks up one row. It retries an outage for as long as both the failing record and its country have retry time left.
+// findRow looks up one row. It retries after an outage while both the failing record and its country have retry time left.
 func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
 
-	// Any row may lead to a dead country, by a move or by its provider.
+	// Any row may depend on an unreachable country, because its record has moved there or its provider is there.
 	dead := p.outages.Exhausted()
 	if keepGoing && len(dead) > 0 {
 		q.Silence = deadSilence
@@ -96,7 +96,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 		again := false
 		pause := retryPause
 		for _, o := range outagesOf(id, found, err) {
-			if q.Silence > 0 && !slices.Contains(dead, o.country) { // it may only be slow
+			if q.Silence > 0 && !slices.Contains(dead, o.country) { // this country may only be slow
 				q.Silence = 0
 				again = true
 			} else if p.outages.Failed(o.country, string(o.record), o.wait) {
@@ -115,7 +115,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 	}
 }
 
-// outage is a record that a row needs, and whose country cannot be reached.
+// outage names a record that a row needs from an unreachable country.
 type outage struct {
 	country string
 	record  registry.ID
@@ -138,7 +138,7 @@ func outagesOf(id registry.ID, found *resolver.Result, err error) (all []outage)
 	return all
 }
 
-// noteResult ends the outages of the records that a result has proved. found may be nil.
+// noteResult clears the outages of the records that were verified in found, which may be nil.
 func (p *Prover) noteResult(found *resolver.Result) {
 	if found == nil {
 		return
@@ -150,7 +150,8 @@ func (p *Prover) noteResult(found *resolver.Result) {
 	}
 }
 
-// noteFetch is resolver.Options.OnFetch. It also sees the fetches for which no row waits any more.
+// noteFetch implements resolver.Options.OnFetch. It clears a country's outage after any successful fetch, even one that no row is
+// still waiting for.
 func (p *Prover) noteFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil {
 		p.outages.Succeeded(string(country), "")

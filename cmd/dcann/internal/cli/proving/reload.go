@@ -8,14 +8,14 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// NewForWatch is NewForList for a command that runs until it is stopped. Like a server, it reloads its trust file.
+// NewForWatch is like NewForList, for a long-running command. The Prover reloads its trust file, as a server does.
 func NewForWatch(ctx context.Context, s *program.Session) (*Prover, error) {
 	const backoff = true
 	return newProver(ctx, &Prover{session: s, forList: true, reloads: true}, backoff, nil)
 }
 
-// watchTrust opens the trust file at path for reloading, and reports whether it did. The Prover has read the file before, so
-// one that cannot be read twice, such as a pipe, keeps that content.
+// watchTrust starts reloading the trust file at path, and reports whether it did. It skips a file that cannot be read twice, such
+// as a pipe. The Prover then keeps the content that it has already read.
 func (p *Prover) watchTrust(path string, nodes trustfile.Nodes) bool {
 	if info, err := os.Stat(path); p.reloads && err == nil && info.Mode().IsRegular() {
 		p.reloaded, _ = trustfile.Open(path, nodes)
@@ -23,7 +23,7 @@ func (p *Prover) watchTrust(path string, nodes trustfile.Nodes) bool {
 	return p.reloaded != nil
 }
 
-// NextRound prepares another round of a list. It warns once if the trust file has become unusable.
+// NextRound prepares p for another pass over a list. It warns once if the trust file has become unusable.
 func (p *Prover) NextRound() {
 	p.Waited.Clear()
 	if p.reloaded == nil {

@@ -29,7 +29,8 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// SignKeyOf finds the id under which a company lists a key.
+// SignerFor returns a grant.Signer for key, with the key ID under which the organisation own lists it. It fails unless key is a
+// current signing key of an active organisation.
 func SignKeyOf(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
@@ -44,25 +45,27 @@ func SignKeyOf(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 		key.File, own.ID)
 }
 
-// Prover resolves records with proof, against the trust file or root zone of a command. It is safe for concurrent use.
+// Prover looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
+// use.
 type Prover struct {
 	session  *program.Session
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
 	dir      resolver.Dir       // empty without a wallet directory
-	Waited   sync.Map           // country -> *sealWait; for lists
+	Waited   sync.Map           // country -> *checkpointWait; for lists
 	forList  bool               // the command resolves a list
 	outages  *listretry.Windows // for lists
 
 	reloads  bool            // the command runs until it is stopped
 	reloaded *trustfile.File // nil unless the trust file is reloaded
-	warned   bool            // that it cannot be reloaded
+	warned   bool            // the user was warned that reloading fails
 
 	Hint     registry.Country     // --hint
 	Follower *federation.Follower // nil without a root zone
 }
 
-// resolverTrust returns cli.ErrNoTrust if there is neither a root zone nor a trust file.
+// resolverTrust returns the trust configuration for the resolver: the root zone if there is one, and otherwise the trust file. It
+// returns cli.ErrNoTrust if there is neither.
 func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
 	file, err := Trust(s, "")
@@ -91,7 +94,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	return trust, nil
 }
 
-// nodesFor implements trustfile.Nodes. The URLs in the trust file outrank all but a typed --registry.
+// nodesFor implements trustfile.Nodes. URLs in the trust file take precedence, unless --registry is on the command line.
 func (p *Prover) nodesFor(file *proof.Trust) []string {
 	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
 	if namesNodes && !p.session.Command.Flags().Changed("registry") {
@@ -100,8 +103,8 @@ func (p *Prover) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. Meanwhile it connects to the countries of the first records, by the stored copy of the
-// zone. For a list, it also waits there for the next checkpoint. That request names no record, and its answer is not used.
+// followZone refreshes the root zone. Meanwhile it uses the cached zone to open connections to the countries of the records in
+// first. For a list, that request also waits for the next checkpoint. The request names no record, and its response is ignored.
 func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.StoredZone()
@@ -111,23 +114,24 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 
 	version := stored.Zone().Version
 	for _, id := range first {
-		_, _ = p.beginSealWait(ctx, stored, id.Country()) // after an error, awaitSeal tries again with the refreshed zone
+		_, _ = p.beginSealWait(ctx, stored, id.Country()) // on error, awaitCheckpoint retries with the refreshed zone
 	}
 
 	zone, err := s.FollowZone(ctx)
-	if err == nil && zone.Zone().Version != version { // the countries may have other nodes now
+	if err == nil && zone.Zone().Version != version { // the countries' nodes may have changed
 		p.Waited.Clear()
 	}
 	return zone, err
 }
 
-// New returns a Prover. first are the records that the command is about to resolve, if it knows them. The error is cli.ErrNoTrust if
-// there is neither a root zone nor a trust file. The caller closes its Resolver.
+// New returns a Prover. first lists the records that the command is about to resolve, if known, so that connections can be opened
+// early. New returns cli.ErrNoTrust if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
 func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
 	return newProver(ctx, &Prover{session: s}, false, first)
 }
 
-// NewForList is New for a command that calls Each. With backoff, a country that does not answer is asked less and less often.
+// NewForList is like New, for a command that calls ListResolver. With backoff, an unresponsive country is retried at increasing
+// intervals.
 func NewForList(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*Prover, error) {
 	return newProver(ctx, &Prover{session: s, forList: true}, backoff, first)
 }
@@ -151,8 +155,8 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 	return p, nil
 }
 
-// Resolve returns a proved record, also one that is gone. It waits until the record's last changes are published, but for no
-// others. It tries again for so long if no node answers.
+// Resolve returns a verified record, even if its status is gone. It waits until this record's latest changes are published, but
+// not for other records' changes. If no node responds, it retries for up to limit.
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
@@ -169,7 +173,7 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duratio
 
 var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
 
-// outcome words the error of a lookup for the user. current says that the result includes every acknowledged write.
+// outcome converts a lookup's error into one for the user. current is whether the result includes every acknowledged write.
 func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
@@ -201,7 +205,7 @@ func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver
 	return nil, e.Refusal()
 }
 
-// Show prints one record, or its DID document.
+// Show resolves and prints one record, or its DID document.
 func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	id, err := program.ParseID(arg)
 	if err != nil {
@@ -218,7 +222,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	}
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)
-		record.Proof = nil // proofLines says more
+		record.Proof = nil // proofLines prints it in more detail
 		render.WriteLookup(w, record)
 		for i, text := range proofLines(r) {
 			_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
@@ -226,7 +230,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	})
 }
 
-// recordOf returns a result in the form that is printed for people.
+// recordOf converts a resolver result to the wire.Record that text output prints.
 func recordOf(r *resolver.Result) wire.Record {
 	return wire.Record{
 		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To,

@@ -15,20 +15,20 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for the next checkpoint of each country, so that a list shows a change that was made a moment ago. For
-// a single record, the same request waits for nothing, and only opens the connection.
+// This file waits once for each country's next checkpoint, so that a list reflects a change made a moment ago. For a single
+// record, the same request does not wait, and only opens the connection.
 //
-// The wait is only a convenience, and nothing in its response is used. If it fails, the lookup that follows contacts the same nodes,
-// and reports the cause. Only a timeout matters: a proved absence may then be out of date.
+// The wait is only a convenience, and its response is ignored. If it fails, the lookup that follows contacts the same nodes, and
+// reports the cause. Only a timeout matters: a proof of absence may then be out of date.
 
-// sealWait is the wait for one country.
+// checkpointWait tracks the wait for one country's next checkpoint.
 type sealWait struct {
 	done     chan struct{} // closed once timedOut is set
 	timedOut bool
 }
 
-// awaitSeal returns when a country has published its newest changes. It returns false on a timeout, or if ctx ends.
-// The error is that of the trust file, the root zone or the TLS settings.
+// awaitCheckpoint blocks until a country has published its newest changes. It returns false on a timeout, or if ctx ends. It
+// returns an error only for a problem with the trust file, the root zone or the TLS settings.
 func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) (inTime bool, _ error) {
 	wait, err := p.beginSealWait(ctx, p.trust, country)
 	if err != nil {
@@ -43,7 +43,7 @@ func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) (inTim
 	}
 }
 
-// beginSealWait returns the wait for a country, and starts it if there is none.
+// beginCheckpointWait returns the wait for a country, starting it if necessary.
 func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, country registry.Country) (*sealWait, error) {
 	if known, ok := p.Waited.Load(country); ok {
 		return known.(*sealWait), nil
@@ -68,15 +68,16 @@ func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, countr
 		ctx, cancel := context.WithTimeout(ctx, p.sealTimeout(len(home.Nodes)))
 		defer cancel()
 
-		var noSubject merkle.Key // its proof is small, and reveals nothing about the command
+		var noSubject merkle.Key // the zero key's proof is small, and reveals nothing about the command
 		_, err := nodes.SubjectBundle(ctx, noSubject, p.forList)
 		wait.timedOut = err != nil && ctx.Err() != nil
 	})
 	return wait, nil
 }
 
-// sealClient returns a client that asks another node as well after each 2 s of silence. A single URL may be a load balancer that
-// has lost the request, so it counts as two nodes. Both requests share a connection, since the wait is often just long.
+// checkpointClient returns a client that hedges to another node after each 2 s without a response. A single URL is listed twice,
+// because it may be a load balancer that has lost the request. Both requests share a connection, since the wait is often merely
+// slow.
 func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {
@@ -90,10 +91,10 @@ func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 	return client.New(strings.Join(urls, ","), client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable})
 }
 
-// sealTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant witnesses,
-// that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
+// checkpointTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant
+// witnesses, that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
 func (p *Prover) sealTimeout(nodes int) time.Duration {
-	minority := time.Duration(nodes / 2) // so many nodes may be silent
+	minority := time.Duration(nodes / 2) // this many nodes may be unresponsive
 	atLeast := 3*time.Second + minority*stall.HedgeDelay
 	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))
 }

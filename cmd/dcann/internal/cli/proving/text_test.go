@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The proofs of a passport and of its provider abroad are each printed with their own time. The provider's proof can be
-// older than the passport, so its time would date the passport before it existed.
+// The proofs of a passport and of its foreign provider are each printed with their own time. The provider's proof can be older
+// than the passport, so printing only that time would date the passport before it existed.
 func TestEachProofHasItsOwnTime(t *testing.T) {
 	t.Parallel()
 

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
-// with the proof of id. id can be empty. The error is cli.ErrNoTrust if there is none of them.
+// FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one saved in the wallet with the proof
+// of id. id may be empty. FindTrust returns cli.ErrNoTrust if there is none.
 func Trust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
@@ -49,8 +49,8 @@ func ReadTrust(path string) (wallet.Trusted, error) {
 	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }
 
-// DemandedTrust returns what the user wants a bundle to be checked against: --trust, or else the root zone, or
-// else what trust finds for all records.
+// TrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's trust
+// file.
 func DemandedTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	if s.TrustFile == "" {
 		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, program.ErrNoZone) {
@@ -64,15 +64,15 @@ func DemandedTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wa
 	return t, err
 }
 
-// BeginTrust starts to refresh the root zone if DemandedTrust will need it. Call it before the command's first request.
+// PrefetchTrust starts refreshing the root zone if TrustForBundle will need it. Call it before the command's first request.
 func BeginTrust(s *program.Session) {
 	if s.TrustFile == "" {
 		s.BeginZone()
 	}
 }
 
-// zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
-// passport has left, so that the bundle can be verified later without the zone.
+// zoneTrust returns the signers that the root zone requires for b. The returned trust file text also covers the countries that
+// the passport has left, so that b can be verified later without the zone.
 func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	z, signers, err := InZone(ctx, s, b.Country())
 	if err != nil {
@@ -89,7 +89,7 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 		}
 	}
 
-	// A passport that has returned may have left under a key that has ended since.
+	// A passport that left this country and returned may have left under a log key that has since been retired.
 	for _, log := range z.Find(b.Country()).Logs {
 		if log.Ended && len(b.Record.Closings) > 1 {
 			t.Text = append(t.Text, proof.FormerLogLine(log.Key)...)
@@ -98,8 +98,8 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 	return t, nil
 }
 
-// InZone returns the root zone, and the signers of a country that it has not suspended. The error can be
-// program.ErrNoZone.
+// ZoneSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
+// country, and returns program.ErrNoZone if no zone is configured.
 func InZone(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {

@@ -12,12 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file gives a typed --trust its effect in the commands that otherwise need no proof. DCANN_TRUST does not count, since it is
-// set for many commands at once, and they may ask other registries.
+// This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST is ignored here,
+// because it applies to many commands, which may query other registries.
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 
-// CheckRegistry fails if --trust is typed, and no log of that file has signed the checkpoint of c.
+// CheckRegistry verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
+// command line.
 func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) error {
 	if !s.Typed("trust") {
 		return nil
@@ -38,7 +39,8 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 	return nil
 }
 
-// CheckRegistryIfUp is CheckRegistry for a command that also works without its registry. It fails only on a mismatch.
+// CheckRegistryIfUp is like CheckRegistry, but only warns if the registry returns no checkpoint. It is for commands that also
+// work without the registry.
 func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client) error {
 	err := CheckRegistry(ctx, s, c)
 	if errors.Is(err, registryUnchecked) && ctx.Err() == nil {
@@ -48,8 +50,8 @@ func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client
 	return err
 }
 
-// Record returns a record as c states it or, if --trust is typed, as its log proves it. A proved result has neither a position nor
-// the time of an organisation's status, so these two stay the word of c.
+// Record fetches a record from c. If --trust is on the command line, it returns the record verified against the log instead. A
+// proof covers neither the position nor the time of an organisation's status, so those two fields still come from c, unverified.
 func Record(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
 	if !s.Typed("trust") {
 		return c.Record(ctx, id)
@@ -60,7 +62,7 @@ func Record(ctx context.Context, s *program.Session, c *client.Client, id regist
 	}
 
 	stated, err := c.Record(ctx, id)
-	if err != nil || stated.Head != proved.Head { // as for a record of another country
+	if err != nil || stated.Head != proved.Head { // for example, a record of another country
 		return proved, nil
 	}
 	proved.Position = stated.Position
@@ -84,7 +86,8 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 	return recordOf(r), nil
 }
 
-// CheckHistory fails if --trust is typed, and the log proves another newest operation than the last of history.
+// CheckHistory verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
+// is on the command line.
 func CheckHistory(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.Typed("trust") {
 		return nil

@@ -1,4 +1,5 @@
-// Package serving makes the commands of a settings.Kind: the one that runs it, systemd-unit, and those that call it.
+// Package serving builds the commands for a kind of server (settings.Kind): the command that runs it, its systemd-unit
+// subcommand, and its admin commands.
 package serving
 
 import (
@@ -11,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// Command completes the command that runs a server, and gives it the command systemd-unit.
+// Command turns c into the command that runs a server of kind k, and adds its systemd-unit subcommand.
 func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
@@ -32,7 +33,7 @@ func noArguments(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// Operating completes a command that calls a running server.
+// AdminCommand turns c into a command that calls a running server's admin socket.
 func Operating(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.Operator, []string) error) *cobra.Command {
 	s := k.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// NewUnitCommand returns the command systemd-unit of a server. The environment does not count: a unit has none.
+// NewUnitCommand returns a server's systemd-unit command. The command ignores environment variables, because the unit will not
+// have them.
 func NewUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
 	server := k.Name
 	words := cmp.Or(k.Words, k.Name)
@@ -56,7 +57,7 @@ the user dcann, that is the default instead.`,
 			u.User = *user
 		}
 		u.Arguments = settings.CommandQuote(append(strings.Fields(words), "--config", file)...)
-		if u.Watchdog > 0 { // scripts match the form that each unit has had
+		if u.Watchdog > 0 { // scripts match on each unit's existing quoting
 			u.Arguments = words + " --config " + settings.CommandQuote(file)
 		}
 		return PrintUnit(a, u)
@@ -65,7 +66,8 @@ the user dcann, that is the default instead.`,
 	return c
 }
 
-// PrintUnit prints a unit. Only a typed -o json wraps it in JSON: DCANN_OUTPUT must not spoil the file that the unit is written to.
+// PrintUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT cannot
+// corrupt a unit file.
 func PrintUnit(a *program.Session, u settings.Unit) error {
 	if a.Output != "json" || !a.Typed("output") {
 		return u.Write(a.Stdout)

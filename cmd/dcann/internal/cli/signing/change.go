@@ -23,13 +23,13 @@ type Change struct {
 	Record   string // the identifier, as typed
 	KeyFile  string // --key
 	OwnKey   bool   // KeyFile is the wallet's rotation key, so its outbox is in the wallet directory
-	Unsigned string // --unsigned: the file that gets the operation, instead of the registry
+	Unsigned string // --unsigned: write the operation to this file instead of submitting it
 }
 
-// NewChange returns a Change for flags to fill.
+// NewChange returns a Change whose fields can be bound to flags.
 func NewChange(s *program.Session) Change { return Change{Prompt: NewPrompt(s)} }
 
-// Next drafts the operation that follows a verified history. It is called again if the record changes meanwhile.
+// DraftFunc drafts the operation that follows a verified history. It is called again if the record changes in the meantime.
 type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
 
 // Key reads the key that signs the change.
@@ -39,7 +39,8 @@ func (c *Change) Key() (keyring.Signer, error) {
 	return key, err
 }
 
-// Apply submits the operation that next drafts, and prints its name. With Unsigned, it writes that file instead.
+// Apply submits the operation that next drafts, and prints its ID. If Unsigned is set, it writes the operation to that file
+// instead.
 func (c *Change) Apply(ctx context.Context, next Next) error {
 	if c.Unsigned != "" {
 		return c.writeUnsigned(ctx, next)
@@ -51,7 +52,7 @@ func (c *Change) Apply(ctx context.Context, next Next) error {
 	return ShowChanged(c.Session, result)
 }
 
-// Update is Apply for an update. edit changes a copy of the record in force, which must be of this kind.
+// Update is like Apply, for an update operation. edit modifies a copy of the current record, which must be of the given kind.
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
@@ -93,7 +94,8 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 			return wallet.Letter{}, err
 		}
 
-		// In the old country, the holder only repeats the move, or first undoes what a thief has signed there.
+		// After a lost transfer, the holder may only repeat the transfer in the old country, or first undo what a thief has
+		// signed there.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}
@@ -108,8 +110,8 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 	return Write(ctx, c.Session, Submission{Key: key, About: id, Sign: sign})
 }
 
-// Preview passes the effects of a draft to Approve. It skips a draft that the key is not entitled to sign, because
-// the registry will refuse it.
+// Preview shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
+// reject it.
 func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error {
 	record := at.Inventory.History.InForce()
 	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {
@@ -168,7 +170,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 
 	d.Iat = at.IssuedAt
 	for _, effect := range at.Inventory.Would(d.Content) {
-		if effect.Loss { // no prompt follows
+		if effect.Loss { // a warning, because no prompt follows
 			s.Say("WARNING: to be signed: %s", effect.Text)
 		} else {
 			s.Say("to be signed: %s", effect.Text)

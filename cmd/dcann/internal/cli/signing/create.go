@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
-// uses the registry's country. An organisation without a jurisdiction gets the same country. An organisation that
-// was registered with the same record before is not registered again: the result is then the first one.
+// Create signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses the
+// registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with the
+// same record, Create returns the result of that registration instead of creating a second one.
 func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
@@ -74,8 +74,9 @@ func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []st
 // StrandYesHelp is the help of --yes for a command that adds a strand.
 const StrandYesHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
-// CheckProvider refuses an id that is no provider, because nobody could accept a strand whose provider is mistyped. With --yes it
-// only warns, because a provider may register later. A provider in a country to which the registry cannot refer is allowed.
+// CheckProvider rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
+// With --yes it only warns, because the provider may register later. A provider in a country that the registry cannot redirect to
+// is not checked.
 func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) error {
 	var problem string
 	r, err := at.Record(ctx, id)

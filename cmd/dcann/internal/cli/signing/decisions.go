@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ShowOutcomes prints what has become of an operator's decisions. It returns an error if one is refused or unanswered.
+// ShowDecisionResults prints the outcome of each of an operator's accreditation decisions. It returns an error if any was
+// rejected or got no response.
 func ShowOutcomes(s *program.Session, outcomes []accreditation.Outcome) error {
 	counts := map[string]int{}
 	for _, o := range outcomes {

@@ -1,2 +1,2 @@
-// Package signing previews, signs and sends a change, and keeps it in the outbox until it is answered.
+// Package signing previews, signs and submits changes to a registry, and keeps each in the outbox until the registry responds.
 package signing

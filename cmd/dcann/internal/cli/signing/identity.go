@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// HandIn says how an organisation changes its identity without an outage.
+// IdentityChangeAdvice tells an organisation how to change its identity without an outage.
 const HandIn = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
@@ -19,7 +19,7 @@ func ChangesIdentity(history *registry.Replay, next registry.Content) bool {
 	return !history.InForce().SameIdentity(next.Record)
 }
 
-// IsActive reports whether an organisation is accredited now. Only then does a change of its identity cause an outage.
+// IsAccredited reports whether an organisation is currently accredited. Only then does an identity change cause an outage.
 func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, error) {
 	shown, err := c.Record(ctx, id)
 	if err != nil {
@@ -28,8 +28,8 @@ func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, erro
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnOfOutage calls Warn if next makes an active organisation pending, and reports whether it does. gentler says how to avoid
-// the outage.
+// WarnOfOutage calls Warn if next would return an accredited organisation to pending status, and reports whether it warned.
+// gentler is advice on avoiding the outage.
 func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
 	gentler string) (bool, error) {
 	if !ChangesIdentity(history, next) {

@@ -47,20 +47,20 @@ const RotationHelp = "rotation keys, strongest first: key files, or Multikeys (z
 // KeyHelp is the help of --key.
 const KeyHelp = "rotation key file to sign with"
 
-// KeyEdit is a change of the listed keys. It is applied in the order of the fields.
+// KeyEdit is a change to a record's keys. Its fields are applied in the order of their declaration.
 type KeyEdit struct {
 	Remove, Retire []string
 	At             int64 // time of retirement
 	Add            []Addition
 }
 
-// Addition holds the arguments of AddKeys.
+// KeyAddition holds the arguments of AddKeys.
 type Addition struct {
 	Use  registry.Use
 	Args []string
 }
 
-// EditKeys applies e to the listed keys of r, the record that follows the operations past.
+// EditKeys applies e to the keys of the record r. past holds the record's earlier operations.
 func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {

@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// openOutbox opens the outbox of a submission, and waits while another process uses it. Each key has one outbox per
-// record that it changes, and one per command that creates a record. The outbox is nil, after a warning, if no
-// default directory can hold it.
+// openOutbox opens the outbox for a submission, and waits while another process uses it. Each key has one outbox per record that
+// it changes, and one per command that creates a record. If no default directory can hold the outbox, openOutbox prints a warning
+// and returns nil.
 //
-// If the outbox holds the object of another command, openOutbox returns an error. The user must finish or
-// give up that command first, because the state of the record is unknown until then.
+// If the outbox holds another command's signed object, openOutbox returns an error. The user must finish or abandon that command
+// first, because the record's state is unknown until then.
 func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*wallet.Outbox, error) {
 	sum := sha256.Sum256([]byte(string(sub.Key.Public().Multikey()) + "\n" + cmp.Or(string(sub.About), sub.Same)))
 	b, err := findOutbox(ctx, s, sub.Key, fmt.Sprintf("%x.outbox", sum[:6]))
@@ -42,8 +42,8 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	return b, nil
 }
 
-// findOutbox opens the outbox with this name. It is in the directory of --outbox if that is given. Otherwise it
-// is beside the key's file, or in the wallet directory if the key is kept there or its directory is read-only.
+// findOutbox opens the named outbox. It uses the --outbox directory if that is set. Otherwise the outbox is next to the key file,
+// or in the wallet directory if the key is stored there or the key's directory is read-only.
 func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })
@@ -64,8 +64,8 @@ func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, nam
 	return open(filepath.Join(dir, name))
 }
 
-// CloseOutbox closes the outbox that Write opened, if any. done is true if the command has shown its result.
-// CloseOutbox then also deletes the signed object.
+// CloseOutbox closes the outbox that Write opened, if any. Pass done=true once the command has printed its result, to delete the
+// signed object as well.
 func CloseOutbox(s *program.Session, done bool) {
 	if s.Outbox == nil {
 		return

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orEarlierCreate returns l, the create of an organisation, unless an earlier command has registered the same record. It then
-// returns that command's create. The registry answers that with the first result, and so gets no second organisation.
+// orEarlierCreate returns l, an organisation's create operation, unless the same record was registered before. In that case it
+// returns the earlier create operation. Resubmitting that one yields the original result, so no second organisation is created.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
 	if err != nil {
@@ -36,8 +36,9 @@ func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, 
 	return wallet.Letter{ID: earlier.ID, Op: earlier.Name, Object: string(earlier.Bytes())}, nil
 }
 
-// findCreate returns the create of an organisation that began with the same record as create, or nil. Only an organisation that
-// still has the same name and rotation keys counts. A revoked or deactivated one does not, because it must register anew.
+// findCreate returns the create operation of an existing organisation whose first record equals create's, or nil. The
+// organisation must still have the same name and rotation keys. Revoked and deactivated organisations are ignored, because they
+// must register anew.
 func findCreate(ctx context.Context, c *client.Client, create *registry.Operation) (*registry.Operation, error) {
 	page, err := c.Organisations(ctx, wire.OrganisationQuery{Name: create.Record.Name})
 	if err != nil {
@@ -51,7 +52,8 @@ func findCreate(ctx context.Context, c *client.Client, create *registry.Operatio
 			continue
 		}
 
-		// Anybody can list another's key. But only its owner can have signed a create with exactly this record.
+		// Anybody can list someone else's key, but only the key's owner can have signed a create operation with exactly this
+		// record.
 		history, _, err := c.Replay(ctx, listed.ID)
 		if err != nil {
 			return nil, err

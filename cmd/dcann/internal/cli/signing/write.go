@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Submission is one signed object that a command sends.
+// Submission describes a signed object, such as an operation, that a command submits to the registry.
 type Submission struct {
 	Key   keyring.Signer // signs the object, and determines where its outbox is
 	About registry.ID    // the record that is changed; empty for a new one
@@ -29,26 +29,27 @@ type Submission struct {
 	// Submit sends the object. If it is nil, the object goes to --registry.
 	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
 
-	// Same tells a repeated command from another one. If it is empty, cli.Fingerprint does.
+	// RerunKey identifies the command, so that a rerun can be distinguished from a different command. It defaults to
+	// cli.Fingerprint.
 	Same string
 
 	// ChangedElsewhere, if set, replaces the warning that the passport also has changes from another wallet.
 	ChangedElsewhere string
 }
 
-// Context is what Submission.Sign works with.
+// Context holds the client, key and time that Submission.Sign needs to sign an object.
 type Context struct {
 	*client.Client
 	Key      jws.PrivateKey
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
-	Inventory *walletdir.Inventory // of the record that is changed; only a Change sets it
-	MoveLost  bool                 // the passport lives abroad, and this registry has lost its move; only a Change sets it
+	Inventory *walletdir.Inventory // the changed record's strands; set only by Change
+	MoveLost  bool                 // the passport has moved abroad, but this registry lost the transfer; set only by Change
 
-	awaitZone func() error // nil if nothing is sent
+	awaitZone func() error // nil if the object will not be submitted
 }
 
-// Sign signs a draft with the key and the time of at. If the command refreshes the root zone, Sign first waits for that.
+// Sign signs a draft with at.Key and at.IssuedAt. It first waits for any refresh of the root zone to finish.
 func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 	if at.awaitZone != nil {
 		if err := at.awaitZone(); err != nil {
@@ -60,10 +61,11 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 	return l, program.ConfigError(err)
 }
 
-// Write sends an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
-// cli.Unanswered. The outbox stays open until CloseOutbox, so a command that fails to print its result can be repeated.
+// Write signs and submits an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
+// cli.UnknownOutcomeError. The outbox stays open until CloseOutbox, so that a command that fails to print its result can be
+// rerun.
 func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
-	if s.TrustFile != "" { // a wrong file fails before anything is sent
+	if s.TrustFile != "" { // reject a bad trust file before anything is sent
 		if _, err := proving.ReadTrust(s.TrustFile); err != nil {
 			return wallet.Letter{}, client.Result{}, err
 		}
@@ -86,7 +88,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		return wallet.Letter{}, client.Result{}, err
 	}
 
-	if hasLetter(s.Outbox) { // it is sent without Context.Sign, which would wait
+	if hasLetter(s.Outbox) { // a saved object is resent without Context.Sign, so wait for the zone here
 		if err := s.AwaitZone(ctx); err != nil {
 			return wallet.Letter{}, client.Result{}, err
 		}
@@ -110,12 +112,13 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	if err == nil {
-		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // best effort: only dcann passport list reads this
 	}
 	return l, result, err
 }
 
-// say shows a message of the wallet. It rewords the warning about other changes, which are no fault of the accepted one.
+// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, so that it does not look
+// like a failure of the change just accepted.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)
@@ -149,7 +152,7 @@ func beginTrust(s *program.Session) {
 	}
 }
 
-// Wallet returns the wallet that the shared flags describe.
+// Wallet returns a wallet.Wallet configured from the shared flags.
 func Wallet(s *program.Session) *wallet.Wallet {
 	return &wallet.Wallet{
 		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
@@ -160,8 +163,8 @@ func Wallet(s *program.Session) *wallet.Wallet {
 	}
 }
 
-// unkept refuses to send a granted strand that cannot be saved in the wallet directory. With --yes, and without --wallet, the
-// strand is sent with a warning.
+// onUnsavedStrand handles a private strand that cannot be saved in the wallet directory. It returns an error, so that the strand
+// is not sent. With --yes and without --wallet, it only prints a warning.
 func unkept(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
 	refusal := errtag.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+

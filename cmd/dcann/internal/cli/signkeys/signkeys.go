@@ -1,5 +1,5 @@
-// Package signkeys changes the sign keys in an organisation's record. It retires and replaces keys so that their
-// signatures stay valid, and declares keys stolen so that their signatures do not.
+// Package signkeys changes the signing keys in an organisation's record. Retiring or replacing a key keeps its signatures valid.
+// Declaring it stolen invalidates them.
 package signkeys
 
 import (
@@ -12,17 +12,17 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// ReusedID is the format of the warning for a key's id that the user has chosen. Its argument is that id.
+// ReusedIDWarning is the format of the warning that a key ID chosen by the user once named another key. Its argument is the ID.
 const ReusedID = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
 	"and accepts the old one. Leave the id out to get an unused one"
 
-// Change is a change of the sign keys. Apply takes the fields in this order.
+// Change is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.
 type Change struct {
-	Remove  []string // ids. A key that is not retired counts as stolen afterwards.
-	Retire  []string // ids
+	Remove  []string // key IDs; removing a key that is not retired treats it as stolen
+	Retire  []string // key IDs
 	Stolen  []Theft
-	Replace []Key // the successors. Each ID names the old key, and may be empty if only one other key is in use.
-	Add     []Key // an empty ID stands for one that the organisation has never used
+	Replace []Key // new keys; ID names the old key, and may be empty if only one other key is in use
+	Add     []Key // an empty ID is replaced by one that the organisation has never used
 }
 
 // Key is a public key with an id.
@@ -31,22 +31,22 @@ type Key struct {
 	Key jws.Multikey
 }
 
-// Theft says that no signature of a key counts since a time.
+// Theft declares a key stolen, which invalidates the signatures that it made after Since.
 type Theft struct {
 	ID    string
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply changes r, the record of an operation that is issued at iat. past has the organisation's earlier
-// operations. The notes tell the user what the change means. The error's kind is Invalid if the change does not fit
-// the record. Notes and errors name the flags of dcann org update.
+// Apply applies c to r, the record of an operation issued at iat. past holds the organisation's earlier operations. The returned
+// notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record. Notes and errors
+// refer to the flags of dcann org update.
 func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (notes []string, err error) {
 	e := &editor{Record: r, past: past, ring: registry.KeyringOf(past), iat: iat}
 	err = e.apply(c)
 	return e.notes, err
 }
 
-// ReusedIDs returns the ids in c.Add that have named another key in the operations past.
+// ReusedIDs returns the IDs in c.Add that named a different key in the earlier operations, past.
 func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	for _, k := range c.Add {
 		if wallet.TakenKeyIDs(past, k.Key)[k.ID] {
@@ -56,7 +56,7 @@ func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	return ids
 }
 
-// Remedies says what to do about each key whose signatures c voids. r is the record before Apply.
+// Remedies returns advice for each key whose signatures c invalidates. r is the record before Apply.
 func (c Change) Remedies(r *registry.Record) (remedies []string) {
 	var voided []string
 	for _, id := range c.Remove {
@@ -78,7 +78,7 @@ type editor struct {
 	*registry.Record
 	past  []registry.Accepted
 	ring  registry.Keyring
-	iat   int64 // a key that is retired at an earlier time counts as stolen
+	iat   int64 // the operation's time; a key retired at an earlier time is treated as stolen
 	notes []string
 }
 
@@ -105,7 +105,8 @@ func (e *editor) apply(c Change) error {
 			"a removed one does not", c.Remove[i])
 	}
 
-	// Only keys that were retired before can make room. A key that leaves the list as it is retired counts as stolen.
+	// Only keys retired by an earlier operation can be dropped to make room. A key that is retired and dropped in the same
+	// operation would be treated as stolen.
 	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
 	if err := each(c.Remove, e.remove); err != nil {
 		return err
@@ -152,7 +153,7 @@ func (e *editor) remove(id string) error {
 	return wallet.RemoveKey(e.Record, id)
 }
 
-// remedy says what to do about signatures that count no more.
+// remedy returns advice on what to do about invalidated signatures.
 func remedy(r *registry.Record) string {
 	if r.HasRole(registry.RoleProvider) {
 		return "if it has accepted strands, accept these strands again with another key"
@@ -162,7 +163,7 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Not even the key's own earlier id: under that, the signatures that its removal has voided would count again.
+		// Never reuse even this key's own earlier ID: that would revalidate the signatures that its removal invalidated.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
@@ -201,7 +202,7 @@ func (e *editor) replace(next Key) error {
 	return e.add(Key{Key: next.Key})
 }
 
-// declareStolen retires a key at the time of its theft. A key that has left the list is listed again.
+// declareStolen retires a key as of the time of its theft. If the key was removed earlier, it is listed again for that purpose.
 func (e *editor) declareStolen(t Theft) error {
 	if t.Since >= e.iat {
 		return invalid("--stolen %s: expected ID=TIME with a time in the past", t.ID)

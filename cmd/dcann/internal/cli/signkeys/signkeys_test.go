@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// keyHistory plays what dcann org update does to keys, without a registry and its quotas.
+// keyHistory simulates the key changes of dcann org update, without a registry and its quotas.
 type keyHistory struct {
 	t          *testing.T
 	operations []registry.Accepted
@@ -38,7 +38,7 @@ func (h *keyHistory) update(c Change) error {
 	return err
 }
 
-// A record lists only a few keys, but the keyring that is built from its history must know all: sign-1 to sign-101.
+// A record lists only a few keys, but the keyring built from its history must contain all of them, sign-1 to sign-101.
 func TestKeyringAfterHundredReplacements(t *testing.T) {
 	t.Parallel()
 	h := &keyHistory{t: t}
@@ -59,7 +59,7 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 		}
 	}
 
-	// Invalid changes, by a part of their error.
+	// Invalid changes, keyed by a substring of the expected error.
 	for wantError, flags := range map[string]Change{
 		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},

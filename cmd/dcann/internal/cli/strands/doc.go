@@ -1,2 +1,2 @@
-// Package strands has the flags that describe or name a strand.
+// Package strands provides the flags that describe or select a strand.
 package strands

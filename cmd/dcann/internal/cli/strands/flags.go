@@ -16,7 +16,7 @@ type Flags struct {
 	Class, Tags                    []string
 }
 
-// Add adds all flags of a strand.
+// Add registers all of the strand flags on c.
 func (s *Flags) Add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
@@ -25,7 +25,7 @@ func (s *Flags) Add(c *cobra.Command) {
 	s.AddDescription(c)
 }
 
-// AddDescription adds the flags that say what a strand holds, and who may know of it.
+// AddDescription registers only --visibility, --class and --tag.
 func (s *Flags) AddDescription(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.Visibility, "visibility", string(registry.Granted),
@@ -35,10 +35,10 @@ func (s *Flags) AddDescription(c *cobra.Command) {
 	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
-// Given reports whether the command line describes a strand.
+// Given reports whether --id, --provider or --path is set.
 func (s *Flags) Given() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
-// Disclosure returns the strand with a new salt. Its errors are usage errors.
+// Disclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
 func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	if s.id == "" || s.Provider == "" || s.path == "" {
 		return registry.Disclosure{}, errtag.Usagef("a strand needs --id, --provider and --path")
@@ -54,7 +54,7 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	return d, nil
 }
 
-// Which is how --id or --strand names a strand of a passport.
+// Selector identifies one of a passport's strands, by name (--id) or by digest (--strand).
 type Which struct{ ID, Digest string }
 
 // Add adds --id and --strand.

@@ -106,7 +106,7 @@ func TestPickerFollowsZipfDistribution(t *testing.T) {
 		counts[pick.next()]++
 	}
 
-	// By Zipf's law the first of 10,000 gets 1/H(10000) = 10.2 % of all draws, and the second half of that.
+	// By Zipf's law, the first of 10,000 identifiers gets 1/H(10000) = 10.2 % of all draws, and the second gets half as many.
 	for i, want := range []float64{0.1022, 0.0511, 0.0341} {
 		if got := float64(counts[i]) / draws; math.Abs(got-want) > 0.005 {
 			t.Errorf("identifier %d was chosen in %.4f of draws: expected %.4f", i, got, want)
@@ -124,7 +124,7 @@ func TestPickerFollowsZipfDistribution(t *testing.T) {
 	}
 }
 
-// loadWorker requests its paths in turn.
+// loadWorker is a sender that requests its paths round-robin.
 type loadWorker struct {
 	target host
 	paths  []string
@@ -140,7 +140,7 @@ func (w *loadWorker) next() ([]byte, bool) {
 	return w.target.get(w.paths[n%int64(len(w.paths))]), true
 }
 
-// count reports one item for each byte of a successful answer, and one refused item.
+// count reports one item per byte of the response body, and one rejected item.
 func (*loadWorker) count(body []byte) (int, int) { return len(body), 1 }
 
 func TestLoadCountsOnlySuccesses(t *testing.T) {
@@ -186,7 +186,7 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 	}
 }
 
-// With a schedule, the delay of a slow answer must also count for the requests queued behind it.
+// At a fixed rate, a slow response must add to the latency of the requests queued behind it (coordinated omission).
 func TestLoadKeepsItsSchedule(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -204,7 +204,7 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 	})
 }
 
-// In the file of identifiers, zero bytes mark a batch that never finished. bench fill must resume there.
+// In the identifier file, zero bytes are left by a batch that never finished. bench fill must resume there.
 func TestFillResumesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")
@@ -232,8 +232,8 @@ func BenchmarkAppendCreate(b *testing.B) {
 	b.ReportMetric(float64(len(op)), "bytes/op")
 }
 
-// At a low rate, most connections have their next turn long after the run's end. The target has no address, so each request
-// fails at once.
+// At a low rate, most connections' next request is due long after the run ends. The target has no address, so each request fails
+// immediately.
 func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -247,7 +247,8 @@ func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
 	})
 }
 
-// Six operations at two a second last for three seconds. The other connections must not wait for their turns, or for the duration.
+// Six operations at two per second take three seconds. Idle connections must not prolong the run by waiting for their turn or for
+// the full duration.
 func TestSlowLoadEndsWithItsOperations(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fillReport is what a fill prints.
+// fillReport is the output of dcann bench fill.
 type fillReport struct {
 	Passports int         `json:"passports"`
 	New       int         `json:"new"`
@@ -31,7 +31,6 @@ type fillReport struct {
 	Provider  registry.ID `json:"provider"`
 }
 
-// text writes the report as text.
 func (r *fillReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d passports, %d of them new, in %.1f s: %.0f a second\nprovider %s\n", r.Passports, r.New, r.Seconds, r.PerSecond, r.Provider)
 }
@@ -41,11 +40,11 @@ type fill struct {
 	app    *program.Session
 	target host
 	people *population
-	n      int // passports to create in all
-	batch  int // passports in one request
+	n      int // total number of passports to create
+	batch  int // passports per request
 	file   *os.File
 
-	next atomic.Int64 // the first passport that no connection has taken yet
+	next atomic.Int64 // index of the first passport not yet claimed by a connection
 	done atomic.Int64
 	new  atomic.Int64
 }
@@ -125,8 +124,8 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 	return f.app.Show(r, r.text)
 }
 
-// resume returns how many identifiers the file holds before its first gap. A killed run may have left a gap
-// of zero bytes. It refuses any other file, because the fill would write into it.
+// resume returns the number of identifiers in the file before its first gap. A killed run may have left a gap of zero bytes.
+// resume rejects a file that does not contain identifiers, because the fill would overwrite it.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {
@@ -149,16 +148,15 @@ func (f *fill) resume() (int64, error) {
 	return info.Size() / lineLen, nil
 }
 
-// beginsLikeIDs reports whether the first line is an identifier, or a gap.
+// beginsLikeIDs reports whether the first line is an identifier or consists of zero bytes.
 func beginsLikeIDs(text []byte) bool {
 	line := text[:min(len(text), lineLen)]
 	_, err := registry.ParseID(string(bytes.TrimSuffix(line, []byte("\n"))))
 	return err == nil || len(bytes.Trim(line, "\x00")) == 0
 }
 
-// createAll creates the passports over several connections, each of which takes the next batch until none is
-// left. An error on one connection ends all of them. The file then keeps only the identifiers before the
-// first gap, so that the next run can go on from there.
+// createAll creates the passports over several connections, each of which claims the next batch until none is left. An error on
+// one connection stops all of them. The file is then truncated at the first gap, so that the next run can resume there.
 func (f *fill) createAll(ctx context.Context, conns int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// bench fill writes to its file of identifiers, so it must refuse a file that holds anything else.
+// bench fill writes to its identifier file, so it must reject a file with any other content.
 func TestFillResumesOnlyFromFileOfIdentifiers(t *testing.T) {
 	id := string(testProvider) + "\n"
 	gap := strings.Repeat("\x00", lineLen)

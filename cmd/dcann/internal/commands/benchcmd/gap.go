@@ -19,15 +19,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// gapReport says how a cluster answered during a fault.
+// gapReport is the output of dcann bench gap: a cluster's write downtime and read errors during a fault.
 type gapReport struct {
 	Seconds     float64        `json:"seconds"`
 	Writes      int            `json:"writes"`     // acknowledged
-	WriteTries  map[string]int `json:"writeTries"` // failed tries, by kind; each was repeated
+	WriteTries  map[string]int `json:"writeTries"` // failed attempts by kind; each was retried
 	Unfinished  int            `json:"unfinished"` // operations without an acknowledgement at the end
 	GapMillis   float64        `json:"gapMillis"`  // the longest time without an acknowledged write
 	GapAtMillis float64        `json:"gapAtMillis"`
-	Reads       int            `json:"reads"`      // answered
+	Reads       int            `json:"reads"`      // successful reads
 	ReadErrors  map[string]int `json:"readErrors"` // by node and kind
 	ReadFailed  int            `json:"readFailed"` // sum of readErrors
 	ReadP50     float64        `json:"readP50Micros"`
@@ -51,7 +51,7 @@ func (r *gapReport) text(w io.Writer) {
 type gap struct {
 	writeTo, readFrom   []host
 	writers             int
-	writeRate, readRate float64 // per second: of all writers together, and of each node
+	writeRate, readRate float64 // per second; writeRate is the total, readRate is per node
 	duration            time.Duration
 	people              *population
 	iat                 int64
@@ -59,7 +59,7 @@ type gap struct {
 
 	passports atomic.Uint64 // the number of the next passport
 	mu        sync.Mutex
-	acked     []time.Duration // when each write was acknowledged, since the start
+	acked     []time.Duration // the time of each acknowledgement, relative to the start
 }
 
 func newGapCommand(a *program.Session) *cobra.Command {
@@ -146,7 +146,7 @@ func (g *gap) run(ctx context.Context) *gapReport {
 	return g.report(time.Since(start), tries, int(unfinished.Load()), reads)
 }
 
-// write creates one passport after another until the duration is over or whole is done. It reports whether its last
+// write creates passports sequentially until the duration is over or the context whole is cancelled. It reports whether its last
 // operation was acknowledged.
 func (g *gap) write(whole context.Context, writer int, start time.Time, tries map[string]int) bool {
 	ctx, cancel := context.WithDeadline(whole, start.Add(g.duration))
@@ -198,9 +198,8 @@ func (g *gap) acknowledged(at time.Duration) {
 	g.acked = append(g.acked, at)
 }
 
-// longest returns the longest time without an acknowledged write, and when it began. The time before the
-// first write does not count, the time from the last write to end does. Without any write it is the whole
-// time.
+// longest returns the longest interval without an acknowledged write, and its start. It excludes the time before the first write,
+// and includes the time from the last write to end. If there is no write, it returns the whole run.
 func longest(acked []time.Duration, end time.Duration) (gap, from time.Duration) {
 	if len(acked) == 0 {
 		return end, 0
@@ -228,8 +227,8 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 		}
 	}
 
-	// Writes are sent until the duration is over. A later answer counts as a write, but the time after the
-	// end does not count as a gap.
+	// Writes are sent until the duration is over. A later acknowledgement still counts as a write, but time past the end is not
+	// part of a gap.
 	gap, from := longest(g.acked, min(g.duration, took))
 	r.GapMillis = float64(gap.Microseconds()) / 1e3
 	r.GapAtMillis = float64(from.Microseconds()) / 1e3
@@ -248,7 +247,7 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 	return r
 }
 
-// newGapReader makes a worker that reads random records. Its reads name no consistency, so they are bounded.
+// newGapReader returns a worker that reads random records, with the default (bounded) consistency.
 func newGapReader(target host, ids passports, n int) sender {
 	pick, err := newPicker(uniform, ids.len(), n)
 	if err != nil {

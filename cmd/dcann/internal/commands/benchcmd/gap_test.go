@@ -34,8 +34,7 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 	}
 }
 
-// A write that one node refuses goes to the next node with the same bytes, and counts once. A failed read is
-// not repeated.
+// A write that one node rejects is resent unchanged to the next node, and is counted once. A failed read is not retried.
 func TestGapWritesFailOverToNextNode(t *testing.T) {
 	t.Parallel()
 
@@ -50,7 +49,7 @@ func TestGapWritesFailOverToNextNode(t *testing.T) {
 // checkGapFailover returns false if the duration was too short for two writes and a read.
 func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	t.Helper()
-	var refused sync.Map // bodies
+	var refused sync.Map // request bodies that the busy node rejected
 	var taken, firstAttempts atomic.Int64
 	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -85,7 +84,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	if r.Writes < 2 || r.Reads+r.ReadFailed == 0 {
 		return false
 	}
-	// Only the first write meets the node that refuses, because the client then stays with the other node.
+	// Only the first write reaches the busy node, because the client then sticks to the other node.
 	if r.WriteTries["503 unavailable"] != 1 || int64(r.Writes) != taken.Load() || r.Unfinished != 0 {
 		t.Errorf("%d writes acknowledged of %d taken, tried again: %v, %d unfinished: expected all, after one refusal",
 			r.Writes, taken.Load(), r.WriteTries, r.Unfinished)
@@ -99,7 +98,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	return true
 }
 
-// Reports of parallel workers add their counts, and take the longest duration: 3 + 5 requests in 4 seconds.
+// Merging the reports of parallel workers sums their counts and takes the longest duration: 3 + 5 requests in 4 seconds.
 func TestReportsAddUp(t *testing.T) {
 	t.Parallel()
 	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}, latency: newResult().latency}

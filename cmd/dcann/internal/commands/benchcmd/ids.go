@@ -15,7 +15,7 @@ import (
 // a program can seek to the n-th line of a file.
 const lineLen = 70
 
-// passports is a file of identifiers in memory. It is safe for concurrent use.
+// passports is the content of an identifier file. It is safe for concurrent use.
 type passports []byte
 
 func readBenchIDs(path string) (passports, error) {
@@ -36,14 +36,14 @@ func (ids passports) len() int { return len(ids) / lineLen }
 
 func (ids passports) at(i int) []byte { return ids[i*lineLen : (i+1)*lineLen-1] }
 
-// How identifiers are chosen.
+// The distributions for --dist.
 const (
-	zipf    = "zipf"    // the first 10,000 by Zipf's law, exponent 1
-	uniform = "uniform" // all of them, with equal probability
+	zipf    = "zipf"    // Zipf distribution with exponent 1 over the first hotSet identifiers
+	uniform = "uniform" // all identifiers are equally likely
 	hotSet  = 10_000
 )
 
-// picker chooses among n identifiers at random. It is for one goroutine.
+// picker chooses among n identifiers at random. It is not safe for concurrent use.
 type picker struct {
 	random *rand.Rand
 	n      int

@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A signal ends the context of a command. Each of these would otherwise go on for an hour, or until its request times out.
+// A signal cancels a command's context. Each of these commands would otherwise run for an hour, or until its request times out.
 func TestCommandsEndWhenInterrupted(t *testing.T) {
 	t.Parallel()
 
 	// DID, URL and IDS are placeholders for a provider, the fake node and a file of identifiers.
 	const people = " --country xz --provider DID"
 
-	var cases sync.WaitGroup // they only wait, so all run at once
+	var cases sync.WaitGroup // the cases mostly wait, so run them all concurrently
 	for _, line := range []string{
 		"fill -n 1000000000 --batch 1 --conns 1 --ids IDS" + people,
 		"write --presign 1 --again --conns 1 --duration 1h" + people,

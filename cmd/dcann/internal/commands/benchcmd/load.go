@@ -18,36 +18,33 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sender makes the requests of one connection and counts what the answers deliver. It is for one
-// goroutine.
+// sender generates the requests for one connection, and counts the items in the responses. It is used by a single goroutine.
 type sender interface {
-	// next returns the next whole request. The request is valid until the next call. ok is false when none is
-	// left.
+	// next returns the next raw HTTP request, which is valid until the next call. ok is false when none is left.
 	next() (request []byte, ok bool)
-	// count says how many items a 2xx answer delivered, and how many it refused. The body belongs to the
-	// connection, so count must not keep it.
+	// count returns the number of successful and of rejected items in a 2xx response. It must not retain body.
 	count(body []byte) (delivered, refused int)
 }
 
-// loadRun describes a load on one node.
+// loadRun configures a load test against one node.
 type loadRun struct {
 	target   host
 	conns    int
-	duration time.Duration // 0: until the workers have no more requests
-	rate     float64       // requests per second over all connections; 0: as fast as answers come
-	requests int           // how many the workers have; 0: unknown
+	duration time.Duration // 0 runs until the workers have no more requests
+	rate     float64       // requests per second over all connections; 0 is unlimited
+	requests int           // total number of requests that the workers have; 0 if unknown
 	worker   func(i int) sender
 }
 
-// result is the result of a run. Requests, Items, Bytes and the latencies count only answers with a
-// status of 2xx. Errors counts everything else, by kind of problem.
+// result holds the measurements of a run. Requests, Items, Bytes and the latencies cover only 2xx responses. Errors counts
+// everything else, by kind.
 type result struct {
 	Seconds    float64        `json:"seconds"`
 	Requests   int            `json:"requests"`
 	PerSecond  float64        `json:"perSecond"`
 	Items      int            `json:"items"` // delivered items: as many as Requests, except in batches
 	ItemsPerS  float64        `json:"itemsPerSecond"`
-	Bytes      int            `json:"bytes"` // of bodies
+	Bytes      int            `json:"bytes"` // total size of the response bodies
 	P50Micros  float64        `json:"p50Micros"`
 	P90Micros  float64        `json:"p90Micros"`
 	P99Micros  float64        `json:"p99Micros"`
@@ -58,7 +55,7 @@ type result struct {
 	latency *hdrhistogram.Histogram // in nanoseconds, exact to 1 %
 }
 
-// longestLatency is what longer ones count as.
+// longestLatency is the histogram's upper bound. Longer latencies are clamped to it.
 const longestLatency = time.Hour
 
 func newResult() *result {
@@ -66,7 +63,7 @@ func newResult() *result {
 }
 
 func (r *result) took(d time.Duration) {
-	_ = r.latency.RecordValue(int64(min(max(d, 0), longestLatency))) // it refuses only what is outside these bounds
+	_ = r.latency.RecordValue(int64(min(max(d, 0), longestLatency))) // cannot fail for a clamped value
 }
 
 func (r *result) text(w io.Writer) {
@@ -115,7 +112,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	for k := 0; ctx.Err() == nil; k++ {
 		turn := i + k*l.conns
 		if length > 0 && l.dueAfter(turn) >= length {
-			timeutil.Sleep(ctx, length-time.Since(start)) // the reported rate is that of the whole schedule
+			timeutil.Sleep(ctx, length-time.Since(start)) // wait out the schedule, so that the reported rate is right
 			break
 		}
 
@@ -154,7 +151,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	return report
 }
 
-// scheduleLength returns how long a run takes if it keeps its rate. It returns 0 for a run without a rate, or without a duration.
+// scheduleLength returns how long the run takes at its target rate. It returns 0 if the run has no rate or no duration.
 func (l loadRun) scheduleLength() time.Duration {
 	if l.rate == 0 {
 		return 0
@@ -170,11 +167,11 @@ func (l loadRun) dueAfter(n int) time.Duration {
 	return time.Duration(float64(n) / l.rate * float64(time.Second))
 }
 
-// waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which the latency
-// of that request counts.
+// waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which to measure that
+// request's latency.
 //
-// If the request is already due, this is the due time. So a slow answer also counts for the requests queued
-// behind it. Otherwise it is the time when the sleep ended, because a late timer is not the node's fault.
+// If the request is overdue, that is its due time, so a slow response also adds to the latency of the requests queued behind it.
+// Otherwise it is the time when the sleep ended, because a late timer is not the node's fault.
 func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time.Time {
 	due := start.Add(l.dueAfter(n))
 	if !now.Before(due) {
@@ -185,7 +182,7 @@ func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time
 	return time.Now()
 }
 
-// problemOf names an answer without success: its status and, if the body has one, the kind of problem.
+// problemOf labels a failed response with its status code and, if the body is a problem document, the error kind.
 func problemOf(status int, body []byte) string {
 	var problem wire.Problem
 	if json.Unmarshal(body, &problem) != nil {

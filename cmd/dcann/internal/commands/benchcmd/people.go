@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// population makes the passports of a benchmark. All keys are derived from the seed and a number, so no key
-// has to be stored for any of millions of passports. It is safe for concurrent use.
+// population generates the passports of a benchmark. All keys are derived from the seed and the passport's number, so none has to
+// be stored. It is safe for concurrent use.
 //
-// Each passport looks like the first one of a wallet. It has two rotation keys, a grant key, and eight
-// digests. One digest is disclosed: it is a public strand with the provider.
+// Each passport resembles one that a wallet has just created. It has two rotation keys, a grant key, and eight digests. One
+// digest is disclosed: it is a public strand at the provider.
 type population struct {
 	seed     string
 	country  registry.Country
@@ -46,11 +46,11 @@ func appendMultikey(dst []byte, key ed25519.PrivateKey) []byte {
 	return append(append(dst, 'z'), base58.Encode(raw)...)
 }
 
-// appendCreate appends the signed create operation of passport n in the form in which it is sent. It also
-// returns the identifier, which depends on iat, a time in Unix seconds.
+// appendCreate appends the signed create operation of passport n to dst, in wire format. It also returns the passport's
+// identifier, which depends on iat, a time in Unix seconds.
 //
-// It writes the JSON by hand, because registry.Content.Sign also verifies its own signature, which costs more
-// than all of this. A test checks that the registry accepts the result.
+// It writes the JSON by hand, because registry.Content.Sign also verifies its own signature, which costs more than all of this. A
+// test checks that the registry accepts the result.
 func (p *population) appendCreate(dst []byte, n uint64, iat int64) ([]byte, registry.ID) {
 	rotation := p.key('r', n)
 	grant := p.key('g', n)
@@ -114,13 +114,13 @@ func encodeDigest(sum [32]byte) (text [43]byte) {
 	return text
 }
 
-// digestOf returns the digest of the disclosed strand of passport n. The provider's acceptance names it.
+// digestOf returns the digest of passport n's disclosed strand, for use in the provider's acceptance.
 func (p *population) digestOf(n uint64) registry.Digest {
 	_, digest := p.strand(n)
 	return registry.Digest(digest[:])
 }
 
-// signingKey signs the few statements of a run that are made with the registry's own code.
+// signingKey adapts an Ed25519 key to jws.Signer, for the few objects that are signed with package registry rather than by hand.
 type signingKey struct {
 	public jws.PublicKey
 	key    ed25519.PrivateKey

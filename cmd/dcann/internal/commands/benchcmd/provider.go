@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// peopleFlags are the flags of all commands that make passports.
+// peopleFlags are the flags of all commands that create passports.
 type peopleFlags struct {
 	seed          string
 	country       string
@@ -34,7 +34,8 @@ func (f *peopleFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.accreditation, "accreditation-key", "", "the registry's accreditation key file, to accredit a newly created provider")
 }
 
-// people asks the registry for the country and the provider if the flags do not name them.
+// people returns the population that the flags describe. It queries the registry for the country and the provider if they are not
+// set.
 func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*population, error) {
 	p := &population{seed: f.seed, country: registry.Country(f.country), provider: registry.ID(f.provider)}
 	if f.provider != "" {
@@ -43,7 +44,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 		}
 	}
 	if f.provider != "" && f.country != "" {
-		return p, nil // the target may be a reference server, which could not answer
+		return p, nil // the target may be a baseline server that cannot answer queries
 	}
 
 	c, err := a.Network().ClientWith(client.Options{Timeout: a.Timeout, Retry: a.Retry})
@@ -65,8 +66,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 
 const providerName = "Bench Vault"
 
-// findProvider finds the provider that holds the strands, or creates it. All runs share it, whatever their
-// seed.
+// findProvider returns the benchmark's provider, and creates it if necessary. All runs share this provider, whatever their seed.
 func (f *peopleFlags) findProvider(ctx context.Context, a *program.Session, c *client.Client, p *population) (registry.ID, error) {
 	signer, err := providerKey('o')
 	if err != nil {
@@ -115,8 +115,8 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *program.Session, c *c
 	return done.ID, f.accredit(ctx, a, c, done.ID, done.Op, false)
 }
 
-// accredit makes the provider active if the accreditation key is given. Only then do records show the
-// strands' endpoints.
+// accredit activates the provider if --accreditation-key is set. Lookups show a strand's endpoints only if its provider is
+// active.
 func (f *peopleFlags) accredit(ctx context.Context, a *program.Session, c *client.Client, id registry.ID, head registry.OpID, active bool) error {
 	if f.accreditation == "" || active {
 		return nil

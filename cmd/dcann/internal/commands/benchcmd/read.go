@@ -128,8 +128,8 @@ func (w *batchWorker) next() ([]byte, bool) {
 
 var foundStatus = []byte(`,"status":200,`)
 
-// count counts the lines with status 200 without parsing them. Parsing would cost the generator more than the
-// answer costs the node. A test of the API holds the lines to this form.
+// count counts the lines with status 200 without parsing them. Parsing would cost the load generator more than the response costs
+// the node. An API test pins this line format.
 func (w *batchWorker) count(body []byte) (delivered, refused int) {
 	delivered = bytes.Count(body, foundStatus)
 	return delivered, w.size - delivered

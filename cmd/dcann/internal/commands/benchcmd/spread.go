@@ -46,8 +46,8 @@ queue of operations. The results are totals for all nodes.`,
 				return err
 			}
 
-			// All requests carry the first node's name in the Host header. A node only looks whether it is a
-			// loopback name, to decide whether limits apply.
+			// All requests carry the first node's name in the Host header. That is harmless: a node only checks whether the name
+			// is a loopback name, to decide whether rate limits apply.
 			requests, err := signRequests(c.Context(), people, targets[0], presign, a.Now().Unix())
 			if err != nil {
 				return err
@@ -98,7 +98,7 @@ func (f *loadFlags) spread(ctx context.Context, targets []host, queue *writeQueu
 	return sumReports(parts)
 }
 
-// sumReports adds up reports of loads that ran side by side. The sum lasted as long as the longest of them.
+// sumReports merges the results of concurrent loads. The merged duration is the longest of theirs.
 func sumReports(parts []*result) *result {
 	total := newResult()
 	for _, p := range parts {

@@ -21,12 +21,12 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// storeReport describes the state on the disk of a stopped node. Its sizes do not include the Raft log.
+// storeReport describes a stopped node's state on disk. Its sizes do not include the Raft log.
 type storeReport struct {
-	Entries          uint64  `json:"entries"` // entries of the journal
+	Entries          uint64  `json:"entries"` // entries in the registry's log
 	OpenMillis       float64 `json:"openMillis"`
-	SnapshotMillis   float64 `json:"snapshotMillis"` // until the snapshot could be sent to a follower
-	CompactMillis    float64 `json:"compactMillis"`  // 0: not asked for
+	SnapshotMillis   float64 `json:"snapshotMillis"` // time until a snapshot is ready to send to a follower
+	CompactMillis    float64 `json:"compactMillis"`  // 0 without --compact
 	Bytes            int64   `json:"bytes"`
 	BytesPerEntry    float64 `json:"bytesPerEntry"`
 	BytesUncompacted int64   `json:"bytesUncompacted"`
@@ -66,9 +66,8 @@ rewrites the whole state, as a node eventually does, and reports how long that t
 	return c
 }
 
-// stateUnder returns the directory of a node's state: the one that state.current names, if there is such a
-// file, otherwise state. It does not use package fsm, which would delete state directories that are not in
-// use.
+// stateUnder returns a node's state directory: the one named in the file state.current if that exists, and otherwise "state". It
+// avoids package fsm, which would delete unused state directories.
 func stateUnder(data string) string {
 	text, err := os.ReadFile(filepath.Join(data, "state.current"))
 	if words := strings.Fields(string(text)); err == nil && len(words) > 0 {
@@ -77,7 +76,8 @@ func stateUnder(data string) string {
 	return filepath.Join(data, "state")
 }
 
-// measureData locks the data directory as a node does, because opening the state writes to it.
+// measureData measures the state in a node's data directory. It locks the directory as a node does, because opening the state
+// writes to it.
 func measureData(ctx context.Context, data string, compact bool, log *slog.Logger) (*storeReport, error) {
 	if _, err := os.Stat(stateUnder(data)); err != nil {
 		return nil, errtag.Usage(fmt.Errorf("--data: %w", err))
@@ -120,7 +120,7 @@ func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport
 }
 
 func measureOpen(ctx context.Context, s *state.Store, dir string, compact bool, r *storeReport) error {
-	// Beside the state, so that the snapshot can hard-link its files, as a node's snapshots do.
+	// Create the snapshot next to the state, so that it can hard-link the state's files, as a node's snapshots do.
 	tmp, err := os.MkdirTemp(filepath.Dir(dir), "bench-snapshot-")
 	if err != nil {
 		return err

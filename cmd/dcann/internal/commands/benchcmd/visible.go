@@ -22,15 +22,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// visibleReport says how long changes took to appear on every node. The clock starts when the statement is
-// sent.
+// visibleReport reports how long status changes took to appear on every node, measured from when each was submitted.
 type visibleReport struct {
 	Changes       int          `json:"changes"`
 	AckMillis     span         `json:"ack"`        // until the receiving node acknowledged the change
 	Everywhere    span         `json:"everywhere"` // until the last node showed it
 	Nodes         []visibleRow `json:"nodes"`
 	Reads         int          `json:"reads"`
-	ReadsRefused  int          `json:"readsRefused"` // polls without success, which count as not seen
+	ReadsRefused  int          `json:"readsRefused"` // failed polls, which count as not having seen the change
 	FirstRefusal  string       `json:"firstRefusal,omitempty"`
 	PollingMillis float64      `json:"pollingMillis"`
 }
@@ -63,7 +62,7 @@ func (r *visibleReport) text(w io.Writer) {
 	}
 }
 
-// pollEvery is the pause between two polls of a node. It limits how exact the measured times are.
+// pollEvery is the interval between polls of a node. It limits the precision of the measurements.
 const pollEvery = time.Millisecond
 
 // visibility is one run of dcann bench visible.
@@ -159,7 +158,7 @@ func (v *visibility) find(ctx context.Context, a *program.Session, key string) e
 	return nil
 }
 
-// run changes the provider's status count times. It adds one change if the provider would not end up active.
+// run toggles the provider's status count times, and once more if needed to leave the provider active.
 func (v *visibility) run(ctx context.Context, count int) error {
 	v.seen = make([][]time.Duration, len(v.nodes))
 	status := registry.OrgActive
@@ -185,10 +184,9 @@ func (v *visibility) run(ctx context.Context, count int) error {
 	return nil
 }
 
-// change sends one statement and waits until every node shows it. It starts to poll the nodes when it sends
-// the statement.
+// change submits one status statement and waits until every node shows it. Polling starts as the statement is sent.
 func (v *visibility) change(ctx context.Context, status registry.OrgStatus) error {
-	// The random reason makes each statement unique. Two equal statements within a second would count as one.
+	// The random reason makes each statement unique. Two identical statements within a second would be deduplicated.
 	content := registry.StatusContent{Sub: v.provider, Head: v.head, Status: status, Epoch: 1, Reason: rand.Text(), Iat: v.now().Unix()}
 	statement, err := content.Sign(v.key)
 	if err != nil {
@@ -227,7 +225,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// await polls one node until the passport's strand has an endpoint (shown), or has none (not shown).
+// await polls one node until the passport's strand has an endpoint if shown is true, or has none if shown is false.
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

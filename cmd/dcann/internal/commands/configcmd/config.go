@@ -1,4 +1,4 @@
-// Package configcmd is dcann config, which checks the file of any server.
+// Package configcmd implements dcann config, which validates any server's configuration file.
 package configcmd
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.
+// NewCommand returns dcann config. If a file matches several kinds of server equally well, the first kind is assumed.
 func NewCommand(a *program.Session, kinds ...settings.Kind) *cobra.Command {
 	var name string
 	var show bool
@@ -111,7 +111,7 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 	return errtag.Usagef("%d files are invalid", wrong)
 }
 
-// forKind returns " for a gate" and the like, or "" for no name.
+// forKind returns a phrase such as " for a gate", or "" if name is empty.
 func forKind(name string) string {
 	switch {
 	case name == "":

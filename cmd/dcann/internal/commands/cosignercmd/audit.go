@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Auditor is the server of dcann audit.
+// Auditor describes the server that dcann audit runs.
 var Auditor = settings.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
 	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(auditorRole) }}
 
@@ -54,7 +54,7 @@ key. It audits every country, and continues with the others if one misbehaves.`,
 
 type auditorRole struct {
 	cosigning
-	urls string // of the nodes of one registry; empty under a root zone
+	urls string // one registry's node URLs; empty with a root zone
 	once bool
 }
 

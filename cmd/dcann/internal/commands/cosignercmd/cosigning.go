@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// cosigning is what the roles of a witness and an auditor share: a key with its name, and the logs to cosign.
+// cosigning holds the settings that witnesses and auditors share: the key, its name, and the logs to cosign.
 type cosigning struct {
 	key, name string
 	zoneFlags program.ZoneFlags
 
-	// Load sets these. With a trust file, zone is unused. Without a key, cosigner is nil.
+	// These are set by Load. zone is unused with a trust file, and cosigner is nil without a key.
 	cosigner *witness.Cosigner
-	file     *pemfile.Watched[*proof.Trust] // nil under a root zone
+	file     *pemfile.Watched[*proof.Trust] // nil with a root zone
 	zone     federation.Config
 }
 
@@ -42,7 +42,7 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	return program.ConfigError(err)
 }
 
-// loadOwnKey is loadKey for the server.
+// loadOwnKey calls loadKey, and ties the server's marker file to that key.
 func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err
@@ -51,10 +51,10 @@ func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	return nil
 }
 
-// logDirs matches the directories of witness.MakeDir.
+// logDirs is a glob that matches the per-log directories created by witness.MakeDir.
 var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
 
-// loadZone returns program.ErrNoZone if the settings name no root zone.
+// loadZone loads the root zone settings. It returns program.ErrNoZone if there are none.
 func (p *cosigning) loadZone(s *settings.Settings) (err error) {
 	p.zone, err = settings.LoadZone(s.Session, &p.zoneFlags)
 	return err

@@ -55,8 +55,8 @@ submit an old checkpoint to a witness that has not seen a newer one.`,
 	}
 }
 
-// asWritten undoes what an editor or a shell has done to evidence. Evidence that begins as it was written is left alone,
-// because leaves may follow, which are not text.
+// asWritten undoes any re-encoding of an evidence file by an editor or a shell. A file that starts with plain JSON is passed
+// through unchanged, because binary leaves may follow.
 func asWritten(file io.Reader) io.Reader {
 	r := bufio.NewReader(file)
 	if start, _ := r.Peek(2); string(start) == `{"` {

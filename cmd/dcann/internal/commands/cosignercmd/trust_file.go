@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// readTrust reads the file of --trust, or else the wallet's.
+// readTrust reads and parses the --trust file, or else the wallet's trust file.
 func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
 	text, path, err := cli.TrustText(a)
 	if err != nil {

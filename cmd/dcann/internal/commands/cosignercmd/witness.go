@@ -1,5 +1,4 @@
-// Package cosignercmd has the commands of those who watch a registry: dcann witness, dcann audit and dcann
-// evidence.
+// Package cosignercmd implements the commands that monitor a registry's log: dcann witness, dcann audit and dcann evidence.
 package cosignercmd
 
 import (
@@ -19,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Witness is the server of dcann witness.
+// Witness describes the server that dcann witness runs.
 var Witness = settings.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
 	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(witnessRole) }}
 

@@ -32,7 +32,7 @@ type keyView struct {
 	Key       jws.Multikey  `json:"key"`
 	Algorithm jws.Algorithm `json:"algorithm"`
 	File      string        `json:"file"`
-	Sealed    bool          `json:"sealed,omitzero"` // key list leaves Key and Algorithm empty then
+	Sealed    bool          `json:"sealed,omitzero"` // encrypted; key list then leaves Key and Algorithm empty
 }
 
 func viewOf(k keyring.KeyFile) keyView {
@@ -58,7 +58,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 func runShow(s *program.Session, name string) error {
 	file, _ := s.Keyring().KeyPath(name)
 	key, err := keyring.PeekKey(file)
-	if err == nil && key.Public.Multikey() == "" { // the seal hides the public half too
+	if err == nil && key.Public.Multikey() == "" { // the public key is encrypted too
 		key, err = s.Keyring().Unsealed(key)
 	}
 	if err != nil {

@@ -84,14 +84,14 @@ func runNew(opts *newOptions) error {
 	return showKey(s, keyring.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
 }
 
-// createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
-// without its seal.
+// createEncrypted writes a new, passphrase-encrypted key to the file out, or under name in the wallet directory. The plaintext
+// key never touches the disk.
 func createSealed(s *program.Session, out, name string, key jws.PrivateKey) (file string, err error) {
 	file = out
 	if name != "" {
 		var ok bool
 		if file, ok = s.Wallet.KeyFile(name); !ok {
-			return s.Wallet.CreateKey(name, key) // it refuses, and says why
+			return s.Wallet.CreateKey(name, key) // invalid name: CreateKey returns the right error
 		}
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return "", err
@@ -100,7 +100,7 @@ func createSealed(s *program.Session, out, name string, key jws.PrivateKey) (fil
 
 	exists := fmt.Errorf("%s exists: a key is never written over; name another file", file)
 	if _, err := os.Lstat(file); err == nil {
-		return "", exists // before the question
+		return "", exists // fail before prompting for a passphrase
 	}
 
 	passphrase, err := s.Keyring().NewPassphrase("", false)

@@ -50,11 +50,11 @@ DCANN_PASSPHRASE, or prompt for it in a terminal.`,
 
 func runSeal(opts *sealOptions) error {
 	s := opts.session
-	keys, sealed, err := openToRewrite(s, opts.keys)
+	keys, encrypted, err := openToRewrite(s, opts.keys)
 	if err != nil {
 		return errtag.Usage(err)
 	}
-	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, sealed)
+	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, encrypted)
 	if err != nil {
 		return err
 	}
@@ -87,8 +87,9 @@ func runUnseal(s *program.Session, names []string) error {
 	})
 }
 
-// openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
-func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, sealed bool, _ error) {
+// openToRewrite reads and decrypts all of the named keys, so that any failure comes before the first change. encrypted reports
+// whether any of them had a passphrase.
+func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, encrypted bool, _ error) {
 	for _, name := range names {
 		file, _ := s.Keyring().KeyPath(name)
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
@@ -109,13 +110,13 @@ func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, 
 		}
 
 		keys = append(keys, k)
-		sealed = sealed || k.Sealed
+		encrypted = encrypted || k.Sealed
 	}
-	return keys, sealed, nil
+	return keys, encrypted, nil
 }
 
-// rewriteKeys replaces each file whole, also behind a symbolic link. The new file has the owner of the old one, so a
-// server can still read a key that root has sealed.
+// rewriteKeys atomically replaces each key file, following symlinks. It preserves the file's owner, so that a server can still
+// read a key that root has encrypted.
 func rewriteKeys(s *program.Session, keys []keyring.KeyFile, did string, content func(*keyring.KeyFile) ([]byte, error)) error {
 	var views []keyView
 	for _, k := range keys {

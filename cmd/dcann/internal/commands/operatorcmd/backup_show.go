@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// ShowBackup verifies the backup of a gate or a connector, and prints what it holds.
+// ShowBackup verifies a gate's or a connector's backup, and prints a description of it.
 type ShowBackup func(context.Context, *program.Session, io.Reader) error
 
 func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
@@ -57,7 +57,7 @@ exit code is 1 if the backup is truncated or modified.`,
 }
 
 func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
-	start, _ := in.Peek(32) // the next read returns the error
+	start, _ := in.Peek(32) // any error is returned by the next read
 	switch {
 	case strings.HasPrefix(string(start), archive.ChangesPrefix):
 		return showChanges(a, in)
@@ -79,7 +79,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 		Country        string     `json:"country"`
 		Node           string     `json:"node"`
 		Created        time.Time  `json:"created"`
-		AsOf           *time.Time `json:"asOf,omitzero"` // only of a stale backup whose age is known
+		AsOf           *time.Time `json:"asOf,omitzero"` // set only for a stale backup of known age
 		Stale          bool       `json:"stale,omitzero"`
 		Version        string     `json:"version"`
 		ClusterVersion uint32     `json:"level"`

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// certificates has the certificate of each node, by the node's name.
+// certificates maps node names to their certificates.
 type certificates map[string]wire.NodeCertificate
 
 func newClusterCertificatesCommand(a *program.Session) *cobra.Command {
@@ -71,7 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// A silent member keeps its row, so that the table never equals that of a directory which lacks the member.
+	// An unresponsive member still gets a row, so that this table cannot match the --dir table of a directory that lacks the
+	// member.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

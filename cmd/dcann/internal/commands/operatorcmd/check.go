@@ -97,12 +97,12 @@ func runCheck(ctx context.Context, op *admin, full bool) error {
 	return errors.Join(unequal(r.CheckReport), unverifiable(r.Histories))
 }
 
-// checked is the result of dcann cluster check.
+// checkResult is the output of dcann cluster check.
 type checked struct {
 	wire.CheckReport
-	Clock wire.ClockReport `json:"clock"` // clock of the node that was asked
+	Clock wire.ClockReport `json:"clock"` // the queried node's clock
 
-	Histories *wire.HistoryCheck `json:"histories,omitzero"` // of that node; only with --full
+	Histories *wire.HistoryCheck `json:"histories,omitzero"` // the queried node's histories; only with --full
 }
 
 func writeCheck(w io.Writer, r wire.CheckReport) {
@@ -135,7 +135,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 	}
 }
 
-// faults names the nodes that differ or are damaged (wrong), and those that did not answer (silent).
+// faults returns the names of the nodes that differ or are damaged, and of those that did not respond.
 func faults(r wire.CheckReport) (wrong, silent []string) {
 	for _, n := range r.Nodes {
 		switch {
@@ -148,7 +148,7 @@ func faults(r wire.CheckReport) (wrong, silent []string) {
 	return wrong, silent
 }
 
-// unequal returns an error unless the check found all nodes equal.
+// checkAllEqual returns an error unless the report shows that all nodes have the same state.
 func unequal(r wire.CheckReport) error {
 	switch wrong, silent := faults(r); {
 	case len(wrong) > 0:

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// scriptedNode serves fixed bodies by request URI, and takes two seconds for each.
+// scriptedNode is a fake admin socket that maps request URIs to response bodies. Each response takes two seconds.
 type scriptedNode map[string]string
 
 func (n scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -81,7 +81,7 @@ func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
 	}
 }
 
-// The histories of a large registry take hours, and the operator of a damaged node needs the result at once.
+// Verifying a large registry's histories takes hours, and the operator of a damaged node needs the result immediately.
 func TestFullCheckReportsDamageWithoutVerifyingHistories(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := scriptedNode{

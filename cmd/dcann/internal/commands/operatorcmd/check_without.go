@@ -1,6 +1,7 @@
 package operatorcmd
 
-// This file is dcann cluster check --without. It decides from the overview alone, so it works before the nodes are upgraded.
+// This file implements dcann cluster check --without. It uses only the cluster overview, so it also works with nodes that have
+// not been upgraded yet.
 
 import (
 	"context"
@@ -18,8 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// errOldReports means that the majority depends on a voter that has not reported since the check began. The leader calls a
-// voter healthy for two seconds after its last report, so this one may have just stopped. Those two seconds settle it.
+// errOldReports means that the majority depends on a voter that has not reported to the leader since the check began. Such a
+// voter may have just stopped, because the leader considers it healthy for two seconds after its last report. Retrying for those
+// two seconds resolves the doubt.
 var errOldReports = errors.New("the voters have not reported since the check began")
 
 func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
@@ -39,7 +41,8 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 	})
 }
 
-// awaitMajorityWithout repeats majorityWithout for as long as --retry says, and until the reports are recent enough to decide.
+// awaitMajorityWithout retries majorityWithout until --retry expires, and in any case until the voters' reports are recent enough
+// to decide.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	policy := o.app.RetryIf(func(err error) (bool, time.Duration) {
@@ -47,7 +50,7 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 	policy.For = retry.Forever
 	return retry.Do(ctx, policy, func() ([]string, error) {
-		elapsed := time.Since(began) // before the call, so that a slow answer makes no report seem newer
+		elapsed := time.Since(began) // before the call, so that a slow response cannot make a report seem newer
 		overview, err := o.overview(ctx)
 		if err != nil {
 			return nil, err
@@ -56,8 +59,8 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 }
 
-// majorityWithout returns the healthy voters besides names whose reports are newer than maxAge, if they are a majority of all
-// voters. Otherwise the error is errOldReports, or has the kind Unavailable if waiting can help.
+// majorityWithout returns the healthy voters, other than names, whose reports are newer than maxAge. It fails unless they are a
+// majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
 func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]string, error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err
@@ -75,7 +78,7 @@ func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]s
 		case slices.Contains(names, n.Name), n.Replica:
 		case !n.Voter:
 			obstacles = append(obstacles, n.Name+" has no vote")
-		case pemfile.HasExpired(o.Certificates[n.Name].Expires): // its open connections still work, but it can make no new one
+		case pemfile.HasExpired(o.Certificates[n.Name].Expires): // its open connections work, but it cannot make new ones
 			obstacles = append(obstacles, n.Name+"'s certificate has expired (renew it with dcann cluster renew)")
 		case n.Unreachable != "":
 			obstacles = append(obstacles, n.Name+" is unreachable")

@@ -15,7 +15,7 @@ func TestMajorityWithout(t *testing.T) {
 	for name, test := range map[string]struct {
 		without   string
 		change    func(n3 *wire.NodeStatus)
-		want      string // part of the remaining voters, or of the error
+		want      string // a substring of the remaining voters' names, or of the error
 		retryable bool
 	}{
 		"the leader":         {"n1", func(*wire.NodeStatus) {}, "n2+n3", false},
@@ -54,7 +54,7 @@ func TestMajorityWithout(t *testing.T) {
 
 func TestMajorityWithoutIgnoresVoterWithExpiredCertificate(t *testing.T) {
 	t.Parallel()
-	o := wire.Overview{Node: "n1", Leader: "n1", Certificates: map[string]wire.NodeCertificate{ // n1 runs an earlier release
+	o := wire.Overview{Node: "n1", Leader: "n1", Certificates: map[string]wire.NodeCertificate{ // n1 runs an older release
 		"n2": {Expires: time.Now().Add(time.Hour).Format(time.RFC3339)},
 		"n3": {Expires: time.Now().Add(-time.Minute).Format(time.RFC3339)},
 	}}

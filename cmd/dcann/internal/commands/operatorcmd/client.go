@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nodeFlags name the node whose operator's address a command calls.
+// nodeFlags holds --config and --admin, which select the admin socket that a command calls.
 type nodeFlags struct{ file, admin string }
 
 func (o *nodeFlags) add(c *cobra.Command) {
@@ -32,16 +32,16 @@ func (o *nodeFlags) add(c *cobra.Command) {
 	f.StringVar(&o.admin, "admin", "", "admin socket to use instead: unix:PATH, or host:port together with --config")
 }
 
-// admin calls a node at its operator's address.
+// admin is a client for a node's admin socket.
 type admin struct {
 	adminrpc.Client
 	app     *program.Session
 	file    string                   // --config
-	name    string                   // of the node; empty if unknown
+	name    string                   // the node's name; empty if unknown
 	backups *settings.BackupSettings // nil unless the file was read
 }
 
-// atNode completes a command that calls a running node.
+// atNode adds nodeFlags to c, and sets its RunE to call run with a client for the selected node.
 func atNode(a *program.Session, c *cobra.Command, run func(ctx context.Context, op *admin, args []string) error) *cobra.Command {
 	var flags nodeFlags
 	flags.add(c)
@@ -55,11 +55,11 @@ func atNode(a *program.Session, c *cobra.Command, run func(ctx context.Context, 
 	return c
 }
 
-// client returns a client of the address that the flags or the environment name. --timeout limits each of its calls.
+// client returns a client for the admin socket selected by the flags or the environment. --timeout applies to each call.
 func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error) {
 	for _, name := range []string{"config", "admin"} {
 		flag := c.Flags().Lookup(name)
-		if flag == nil { // a command that needs the settings has no --admin
+		if flag == nil { // commands that need the configuration file have no --admin
 			continue
 		}
 		if err := a.FromEnv(flag); err != nil {
@@ -105,7 +105,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 	return op, nil
 }
 
-// backupSettings returns the node's settings for backups.
+// backupSettings returns the node's backup settings, reading its configuration file if necessary.
 func (o *admin) backupSettings() (settings.BackupSettings, error) {
 	if o.backups != nil {
 		return *o.backups, nil
@@ -113,7 +113,7 @@ func (o *admin) backupSettings() (settings.BackupSettings, error) {
 	return settings.ReadBackupSettings(o.app, o.file)
 }
 
-// checkOperator refuses text that is not an operator's address.
+// checkAdminSocket returns a usage error unless address has the form unix:PATH or host:port.
 func checkOperator(address string) error {
 	if socket, ok := strings.CutPrefix(address, "unix:"); ok && socket != "" {
 		return nil
@@ -124,8 +124,8 @@ func checkOperator(address string) error {
 	return nil
 }
 
-// long returns a client for calls that copy or compare a whole registry. Unless --timeout was given, such a call lasts until
-// the node has been silent for that long.
+// long returns a client for slow calls that copy or compare a whole registry. Unless --timeout was given, such a call has no
+// overall deadline, and fails only if the node sends nothing for the default timeout.
 func (o admin) long(c *cobra.Command) *admin {
 	if !c.Flags().Changed("timeout") {
 		o.Timeout = 0
@@ -133,7 +133,7 @@ func (o admin) long(c *cobra.Command) *admin {
 	return &o
 }
 
-// readToken reads the token that a node requires on host:port. A node writes a new token at each start.
+// readToken reads the token that a node requires on a TCP admin socket. A node writes a new token at each start.
 func readToken(file, address string) (string, error) {
 	token, err := os.ReadFile(file)
 	switch {
@@ -147,7 +147,7 @@ func readToken(file, address string) (string, error) {
 	return strings.TrimSpace(string(token)), nil
 }
 
-// overview asks the node what it knows of its cluster.
+// overview fetches the node's view of its cluster.
 func (o *admin) overview(ctx context.Context) (overview wire.Overview, _ error) {
 	err := o.Call(ctx, http.MethodGet, wire.PathCluster, nil, &overview)
 	return overview, err

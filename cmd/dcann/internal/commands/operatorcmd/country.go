@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewCountryCommand returns dcann country. nodeKind checks the node's settings.
+// NewCountryCommand returns dcann country. nodeKind is used to validate the nodes' configuration files.
 func NewCountryCommand(s *program.Session, nodeKind settings.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
 		`Sets up a registry's servers with a new root zone, auditors, resolvers, a witness, a gate and a
@@ -34,7 +34,7 @@ type countryInit struct {
 	members, nodes                       []string
 	manualFounding                       bool
 
-	servers []provision.Server // what nodes says
+	servers []provision.Server // parsed from nodes
 }
 
 func newCountryInitCommand(s *program.Session) *cobra.Command {
@@ -130,7 +130,7 @@ func (i *countryInit) run(s *program.Session) error {
 	})
 }
 
-// readFlags validates and completes the flags, and returns the country.
+// readFlags validates and normalises the flags, and returns the country.
 func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	code, err := input.Country(i.code)
 	if err != nil {

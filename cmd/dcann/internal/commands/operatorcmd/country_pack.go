@@ -34,7 +34,7 @@ owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings
 	return c
 }
 
-// packCountry writes the archives. It writes none if the files of any server are wrong.
+// packCountry writes an archive for each server. It writes none if any server's files are invalid.
 func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 	country, err := provision.OpenCountry(provisionEnv(s), dir)
 	if err != nil {

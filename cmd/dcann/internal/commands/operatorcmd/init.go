@@ -138,7 +138,7 @@ func addNodeOptions(f *pflag.FlagSet, o *provision.NodeOptions) {
 
 func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 
-// check refuses flags that contradict or repeat each other.
+// check rejects conflicting flags.
 func (i *clusterInit) check(f *pflag.FlagSet) error {
 	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host", "checkpoint-key"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
@@ -153,7 +153,7 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 	return nil
 }
 
-// foundDir writes the directory of a new registry.
+// writeNewCluster writes the configuration directory for a new registry.
 func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []provision.Node) error {
 	changePolicy := func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
@@ -184,7 +184,7 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []prov
 	if err := d.Write(); err != nil {
 		return err
 	}
-	return showPlan(a, d, plan, d.ConfigFile(plan[0].Name)) // a plan begins with the voters
+	return showPlan(a, d, plan, d.ConfigFile(plan[0].Name)) // voters come first in a plan
 }
 
 // addNodes adds directories for more nodes.
@@ -203,7 +203,8 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
-// showPlan prints what was written, and the commands to type next. These ask the member with the settings in asked.
+// showPlan prints what was written, and the commands to run next. asked is the configuration file that those commands pass as
+// --config.
 func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`

@@ -64,9 +64,9 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		}
 
 		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
-		told, stop := context.WithCancel(c.Context())
+		reporting, stop := context.WithCancel(c.Context())
 		var telling sync.WaitGroup
-		telling.Go(func() { op.tellJoin(c.Context(), told, p.Name) })
+		telling.Go(func() { op.tellJoin(c.Context(), reporting, p.Name) })
 		err = op.long(c).Call(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
 		stop()
 		telling.Wait()
@@ -82,15 +82,15 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 	return c
 }
 
-// joinPoll is the pause between two progress reports on a node that joins.
+// joinPoll is the interval between progress reports on a joining node.
 const joinPoll = 2 * time.Second
 
-// tellJoin reports the progress of a node that joins, until told is done. It lets a running request finish, because the node
-// would log a cancelled one as an error.
-func (op *admin) tellJoin(ctx, told context.Context, name string) {
-	for timeutil.Sleep(told, joinPoll) {
+// reportJoinProgress prints a joining node's progress until reporting is cancelled. Requests use ctx instead, so that one in
+// flight can finish: the node would log a cancelled request as an error.
+func (op *admin) tellJoin(ctx, reporting context.Context, name string) {
+	for timeutil.Sleep(reporting, joinPoll) {
 		o, err := op.overview(ctx)
-		if err != nil || told.Err() != nil {
+		if err != nil || reporting.Err() != nil {
 			continue
 		}
 		for _, n := range o.Nodes {
@@ -129,13 +129,13 @@ it counts towards the quorum until you do. The command asks before it removes a 
 	})
 }
 
-// remove takes a member out of the cluster. It also succeeds if a try whose response was lost has done that.
+// remove removes a member from the cluster. It also succeeds if an earlier attempt removed the member but its response was lost.
 func (op *admin) remove(ctx context.Context, name string) error {
 	err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: name}, nil)
 	if adminrpc.Repeated(err) && errors.Is(err, registry.NotFound) {
 		return nil
 	}
-	if cause.Of(err) == cause.OutcomeUnknown && errors.Is(err, registry.Unavailable) { // a removed node forwards no request
+	if cause.Of(err) == cause.OutcomeUnknown && errors.Is(err, registry.Unavailable) { // the queried node may have removed itself
 		if o, _ := op.overview(ctx); o.Removed && o.Node == name {
 			return nil
 		}
@@ -143,7 +143,7 @@ func (op *admin) remove(ctx context.Context, name string) error {
 	return err
 }
 
-// confirmRemoval asks before the cluster loses a voter that works.
+// confirmRemoval prompts before a working voter is removed.
 func confirmRemoval(ctx context.Context, op *admin, name string) error {
 	if op.app.Yes {
 		return nil
@@ -155,7 +155,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 
 	voters := slices.DeleteFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Voter })
 	works := func(n wire.NodeStatus) bool {
-		return n.Name == name && (n.Healthy || o.Leader == "" && n.Unreachable == "") // only a leader calls a member healthy
+		return n.Name == name && (n.Healthy || o.Leader == "" && n.Unreachable == "") // without a leader, no member is reported healthy
 	}
 	if len(voters) < 2 || !slices.ContainsFunc(voters, works) { // the node refuses to remove the last voter
 		return nil

@@ -19,7 +19,7 @@ import (
 func TestRemoveAfterLostConnection(t *testing.T) {
 	unavailable := registry.Errorf(registry.Unavailable, "not now")
 	for name, test := range map[string]struct {
-		later    error // the node's response to every try after the first
+		later    error // the node's response to every retry
 		overview wire.Overview
 		removed  bool
 	}{

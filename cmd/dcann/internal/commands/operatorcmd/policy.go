@@ -24,7 +24,7 @@ It is signed with an accreditation key, and passed to the first node at its firs
 		newPolicyNewCommand(a), newPolicyNextCommand(a), newPolicySubmitCommand(a), newPolicyShowCommand(a))
 }
 
-// policyFlags are the parts of a policy that flags can set. apply copies the given ones into a policy.
+// policyFlags holds the policy fields that flags can set. apply copies those that were given into a policy.
 type policyFlags struct {
 	accreditation, service []string
 	checkpoint             []string
@@ -51,8 +51,7 @@ func (o *policyFlags) names() (list []string) {
 	return list
 }
 
-// keyOfLogLine returns the key in a trust file's line "log KEY URL", whose first and last word are optional. It returns any other text
-// as it is.
+// keyOfLogLine extracts KEY from a trust file line of the form "[log] KEY [URL]". It returns any other text unchanged.
 func keyOfLogLine(line string) string {
 	words := strings.Fields(line)
 	if len(words) > 1 && words[0] == "log" {
@@ -218,7 +217,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		kept := p // a successor keeps no key of the earlier operator
+		kept := p // the baseline for key changes; with --successor, it has none of the old keys
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {

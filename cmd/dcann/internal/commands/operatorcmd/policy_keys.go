@@ -1,6 +1,6 @@
 package operatorcmd
 
-// This file keeps dcann policy next from dropping or promoting an accreditation key that the operator has only forgotten to list.
+// This file stops dcann policy next from dropping or promoting an accreditation key that the operator merely forgot to list.
 
 import (
 	"slices"
@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// namedKeys holds the flags that name the keys which the next policy drops or promotes.
+// namedKeys holds --withdraw and --promote, which name the keys that the next policy drops or promotes.
 type namedKeys struct{ withdraw, promote []string }
 
 func (n *namedKeys) add(f *pflag.FlagSet) {
@@ -23,8 +23,8 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&n.promote, "promote", nil, "restricted keys to give all rights: key files or Multikeys")
 }
 
-// apply withdraws and promotes the named keys in next, unless a flag has given the whole list. It fails if next then drops or
-// promotes any other key, or keeps a named one as it was.
+// apply withdraws and promotes the named keys in next, unless --accreditation or --service has replaced the whole list. It fails
+// if next then drops or promotes any other key, or leaves a named key unchanged.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
 	withdraw, _, err := a.Keyring().Rotation(n.withdraw)
 	if err != nil {
@@ -54,8 +54,9 @@ func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *r
 	return refuseUnnamed(a, without(dropped, withdraw), without(promoted, promote), without(restrictedKeys(current), next.Service))
 }
 
-// refuseUnnamed fails if there are dropped or promoted keys, and prints the commands for both intentions. unlisted are the
-// restricted keys that are missing from the next policy's service keys.
+// refuseUnnamed returns an error if any keys would be dropped or promoted without being named. It prints one command line that
+// keeps them, and one that confirms the change. unlisted are the restricted keys that are missing from the next policy's service
+// keys.
 func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multikey) error {
 	if len(dropped)+len(promoted) == 0 {
 		return nil
@@ -78,8 +79,8 @@ func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multike
 		"if --withdraw or --promote names it")
 }
 
-// sayKeyChanges names each key that the policy next removes, each whose restriction begins or ends, and each service key
-// without effect.
+// sayKeyChanges prints each key that next removes, each key whose restriction begins or ends, and each service key that has no
+// effect.
 func sayKeyChanges(a *program.Session, current, next *registry.Policy) {
 	for _, loss := range keyLosses(current, next) {
 		a.Say("%s", loss)
@@ -108,7 +109,7 @@ func restrictedKeys(p *registry.Policy) []jws.Multikey {
 	return slices.DeleteFunc(slices.Clone(p.Accreditation), func(key jws.Multikey) bool { return !p.Restricts(key) })
 }
 
-// listFlag returns the arguments that give keys to a flag, or nil if there are no keys.
+// listFlag returns flag followed by the comma-separated keys, or nil if there are no keys.
 func listFlag(flag string, keys []jws.Multikey) []string {
 	if len(keys) == 0 {
 		return nil
@@ -116,7 +117,7 @@ func listFlag(flag string, keys []jws.Multikey) []string {
 	return []string{flag, render.Join(keys, ",")}
 }
 
-// without returns the elements of a that b lacks.
+// without returns the elements of a that are not in b.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }

@@ -51,8 +51,8 @@ type shownPolicy struct {
 	Signer jws.Multikey `json:"signer"`
 }
 
-// parsePolicy verifies a policy of any version with the key that its header names. Only for a first policy
-// does this show that the key was entitled to sign.
+// parsePolicy parses a policy of any version, and verifies its signature with the key named in its header. That proves that the
+// key was authorised only for a first policy.
 func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	msg, err := jws.Parse(text, registry.MaxStatement)
 	if err != nil {
@@ -65,7 +65,7 @@ func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	}
 
 	var before *registry.Policy
-	if said.Version > 1 { // assume a previous policy that names the signer
+	if said.Version > 1 { // stand in for the previous policy, assuming that it lists the signer
 		before = &registry.Policy{Version: said.Version - 1, Country: said.Country, Accreditation: []jws.Multikey{signer}}
 	}
 	p, err := registry.ParsePolicy(text, before)

@@ -48,7 +48,7 @@ resolvers would then reject the whole country. The error says what to request fr
 	return c
 }
 
-// submitPolicy sends a signed policy to a node at its operator's address.
+// submitPolicy sends a signed policy to a node's admin socket.
 func submitPolicy(ctx context.Context, op *admin, text []byte) error {
 	if err := confirmPolicy(ctx, op, text); err != nil {
 		return err
@@ -60,8 +60,8 @@ func submitPolicy(ctx context.Context, op *admin, text []byte) error {
 	return op.app.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
 }
 
-// confirmPolicy asks before a policy drops or promotes an accreditation key. It leaves it to the node to refuse a policy that cannot follow
-// the current one.
+// confirmPolicy prompts if the policy drops or promotes an accreditation key. It lets an invalid or out-of-sequence policy
+// through, for the node to reject.
 func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	next, _, err := parsePolicy(text)
 	if err != nil || op.app.Yes {
@@ -82,7 +82,7 @@ func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	return cli.ConfirmLoss(ctx, op.app, "%s", strings.Join(losses, "; "))
 }
 
-// keyLosses describes each accreditation key that the policy next drops, or frees from its restriction.
+// keyLosses describes each accreditation key that next drops or promotes from restricted to unrestricted.
 func keyLosses(current, next *registry.Policy) (losses []string) {
 	for _, key := range current.Accreditation {
 		switch {

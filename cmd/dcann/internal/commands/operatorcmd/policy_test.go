@@ -10,7 +10,7 @@ func TestCheckpointFlagTakesLogLine(t *testing.T) {
 		"log " + key:                          key,
 		key + " https://xa.example":           key,
 		"log " + key + " https://xa.example/": key,
-		key + " " + key:                       key + " " + key, // refused later, so that no key is dropped
+		key + " " + key:                       key + " " + key, // left intact and rejected later, so that no key is silently dropped
 	} {
 		if got := keyOfLogLine(line); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)

@@ -21,10 +21,10 @@ type recoverOptions struct {
 	force, ignoreBackups bool
 }
 
-// recovered is the result of dcann cluster recover.
+// recoverResult is the output of dcann cluster recover.
 type recovered struct {
 	Node    string   `json:"node"`
-	Last    uint64   `json:"last"` // index in the Raft log
+	Last    uint64   `json:"last"` // last Raft log index
 	Removed []string `json:"removed"`
 }
 
@@ -110,6 +110,6 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 	return a.Show(recovered{config.Name, done.Last, done.Without}, func(io.Writer) {})
 }
 
-// newLogAdvice says how to get clients to accept the log that a restore or a recovery begins.
+// newLogAdvice explains how to get clients to accept the new log that a restore or a recovery starts.
 const newLogAdvice = "once the registry runs, first resubmit any lost policies. In a federation, then send the board the output of " +
 	"dcann zone entry. Otherwise, send the output of dcann trust --from D/trust.txt --registry URL to the registry's witnesses and users"

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/node/restore"
 )
 
-// compareWithBackups refuses a recovery that would drop writes which are backed up.
+// compareWithBackups returns an error if the backups may contain writes that a recovery from survivor would lose.
 func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
 	if node.WasBehindBackups(config, restore.PresentTimeline(survivor.Timelines)) {
@@ -57,7 +57,8 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 	return nil
 }
 
-// lastStaleBackup looks for a stale backup of another node that no confirmed backup has followed. Its name has no index.
+// lastStaleBackup returns another node's stale backup, if it is newer than every non-stale backup. The name of a stale backup has
+// no Raft index, so it cannot be compared with the survivor.
 func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup, found bool) {
 	for _, b := range slices.Backward(files.Backups) {
 		if b.Condition != backups.Stale {
@@ -70,8 +71,8 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 	return backups.Backup{}, false
 }
 
-// timelineAhead looks for files with entries that the survivor lacks. As in Raft, a higher term counts even with a lower index.
-// It passes over the timelines that the survivor's own has replaced or outlived.
+// timelineAhead returns a backup timeline with entries that the survivor lacks. As in Raft, a higher term is ahead even with a
+// lower index. It skips the ancestors of the survivor's timeline, and any timeline whose backups predate that timeline's.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
 	own := restore.PresentTimeline(survivor.Timelines)
 	lineage := restore.Lineage(survivor.Timelines)
@@ -80,7 +81,7 @@ func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ back
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// The state of a node that crashed early does not know its own timeline yet. Terms then decide, if the files have one.
+		// A node that crashed soon after a restore may not know its own timeline yet. Terms then decide, if the files record one.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {
 			return t, true

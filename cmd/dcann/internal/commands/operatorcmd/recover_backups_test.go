@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// The survivor is at index 50 of term 7, and was restored once.
+// The surviving node is at Raft index 50, term 7, and was restored once. Each file name maps to the advice in the expected error,
+// or to "" if the recovery may proceed.
 func TestRecoveryIsComparedWithBackups(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
 		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}

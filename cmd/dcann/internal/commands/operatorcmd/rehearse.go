@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
-// the copy gets only the country, and the restore its keys.
+// runTestRestore restores a backup into a scratch directory, and verifies the restored state. The copy inherits only the country
+// from original, the real node's settings, which may be zero. The restore still trusts that node's keys.
 func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.Rehearsal.Run(ctx, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
@@ -48,7 +48,8 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 	})
 }
 
-// findings judges a rehearsal by the time of the last checkpoint, because a forger can choose all later times.
+// findings summarises a test restore. The recovery point is the time of the last checkpoint, because any later timestamp could be
+// forged.
 func (r restoredState) findings(done restore.Result, unverified bool) backups.Findings {
 	point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.Reached).Time(), MaxAge: backups.MaxIncrementalAge}
 	if registry.Millis(done.LastWrite).Time().Sub(point.Time) > maxCheckpointGap {
@@ -74,32 +75,33 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Fi
 	return found
 }
 
-// maxCheckpointGap is well above the minute within which even an idle registry signs a checkpoint.
+// maxCheckpointGap is how far the last write may be past the last checkpoint before findings points it out. Even an idle registry
+// signs a checkpoint every minute.
 const maxCheckpointGap = 5 * time.Minute
 
-// restoredState is what a rehearsal has found.
+// restoredState describes the state that a test restore produced.
 type restoredState struct {
 	Country       string    `json:"country"`
-	Created       time.Time `json:"created"` // of the backup
+	Created       time.Time `json:"created"` // when the backup was taken
 	Position      uint64    `json:"position"`
 	StateHash     string    `json:"stateHash"`
 	Passports     int64     `json:"passports"`
 	Organisations int64     `json:"organisations"`
-	KeyChecked    bool      `json:"keyChecked"` // the last checkpoint has a trusted key
+	KeyChecked    bool      `json:"keyChecked"` // the last checkpoint is signed by a trusted key
 
-	// As in the result of a real restore.
+	// These fields match the output of a real restore.
 	Reached        wire.Time     `json:"reached"`
 	LeftOut        int           `json:"leftOut"`
 	LeftOutRecords []registry.ID `json:"leftOutRecords"`
 }
 
-// inspect compares all rows of a data directory with the state's hash, and counts the records.
+// inspect verifies all rows in a data directory against the state hash, and counts the records.
 func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
 	dir, err := fsm.OpenDir(vfs.Default, data)
 	if err != nil {
 		return err
 	}
-	store, err := state.Open(dir.Path(), state.Options{CacheBytes: 8 << 20}) // a node on this machine needs its memory
+	store, err := state.Open(dir.Path(), state.Options{CacheBytes: 8 << 20}) // a small cache leaves memory for a node on this machine
 	if err != nil {
 		return err
 	}

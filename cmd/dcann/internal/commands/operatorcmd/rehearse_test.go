@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Anybody who can write the files can add a recent entry, so --max-age must not count it.
+// Anybody who can write to the backup files can append a recent unsigned entry, so --max-age must ignore entries after the last
+// checkpoint.
 func TestRehearsalIsAsOldAsItsLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	signed := time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/node/provision"
 )
 
-// maxCertificateDays is the validity of an authority in days. It is the most that --days accepts.
+// maxCertificateDays is a CA's validity in days, and the maximum for --days.
 const maxCertificateDays = int(peer.AuthorityValidity / (24 * time.Hour))
 
 const clusterRenewLong = `Issues new certificates and keys for the named nodes, or for all nodes in DIR. Copy

@@ -104,7 +104,8 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	return runRestore(c.Context(), a, o, config)
 }
 
-// complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without a node's file.
+// complete validates the flags, and returns the node's settings. They are zero for a plan or a test restore without a node's
+// configuration file.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.Begin(a); err != nil {
 		return config, err
@@ -134,7 +135,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if o.ignoreDir && len(args) == 0 {
 		return config, errtag.Usagef("--ignore-backup-dir needs another SOURCE: name the directory, the bucket or the backup to restore")
 	}
-	if o.ignoreDir || o.Rehearsal.Unattended { // a scheduled test judges its files by their age
+	if o.ignoreDir || o.Rehearsal.Unattended { // a scheduled test restore checks the backups' age instead
 		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
@@ -168,9 +169,9 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	return a.Show(shown, func(io.Writer) {})
 }
 
-// warnOfLostSettings says what protected the original registry, and does not protect the restored one.
+// warnOfLostSettings warns if the restored registry would lose its witnesses, or would run at an outdated cluster version.
 func warnOfLostSettings(a *program.Session, config node.Config, restored archive.Header) {
-	const signatureLine = "\n— " // the log's own comes first
+	const signatureLine = "\n— " // the first signature is the log's own
 	if strings.Count(restored.Published, signatureLine) > 1 && !asksWitnesses(config) {
 		a.Say("WARNING: witnesses have cosigned the last checkpoint, but the settings have neither 'witnesses' nor 'zone-root'. " +
 			"If this node is to replace the registry, add the one that the registry had before you start the node")
@@ -181,7 +182,7 @@ func warnOfLostSettings(a *program.Session, config node.Config, restored archive
 	}
 }
 
-// restore puts a backup, and the changes that follow it, into the data directory of config.
+// restore unpacks a backup into config's data directory, and replays the change files that follow it.
 func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (restore.Result, error) {
 	unpacking := a.Progress("restore")
 	replaying := a.Progress("change files")
@@ -201,7 +202,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	return done, err
 }
 
-// sayReach says up to when the restored state has the registry's writes.
+// printRecoveryPoint prints the recovery point of a restore, and any warnings about it.
 func (o *restoreOptions) sayReach(a *program.Session, done restore.Result) {
 	if done.Files == 0 {
 		warnOfStale(a, done.Backup)

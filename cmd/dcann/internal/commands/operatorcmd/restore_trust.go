@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// trustOf returns what a restore demands with a node's settings, which may be zero. The sources that need the network or a
-// passphrase come last.
+// trustOf returns the keys that a restore trusts, based on the flags and on the node's settings, which may be zero. Key sources
+// that need the network or a passphrase come last.
 func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.Trust, error) {
 	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
 	if a.TrustFile != "" {
@@ -54,7 +54,8 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 
 func asksWitnesses(config node.Config) bool { return config.Witnesses != "" || config.ZoneRoot != "" }
 
-// readLogKeys returns the keys of a trust file's logs, the ended ones included. value may also be such keys, separated by commas.
+// readLogKeys returns the keys of all logs in the trust file at value, including ended logs. value may also be a comma-separated
+// list of such keys.
 func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	keys = strings.Split(input.Token(value), ",")
 	if _, err := note.NewVerifier(keys[0]); err == nil {
@@ -72,7 +73,8 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	return trust.LogKeys(), len(trust.Witnesses("")) > 0 && !trust.IsQuorum(nil), nil
 }
 
-// ownKey is the source of the node's checkpoint key. It has none for a sealed key that read leaves sealed.
+// ownKey returns a KeySource for the node's own checkpoint key. The source is empty if the key is encrypted and read does not
+// decrypt it.
 func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.KeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {
@@ -89,7 +91,7 @@ func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.Key
 func policyKeys(path string) restore.KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		text, err := input.Statement(path)
-		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node with data needs no first policy
+		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node that has data does not need its policy file
 			return nil, nil
 		}
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/node/provision"
 )
 
-// secretName is the Secret that docs/deploy/country/manifests.yaml mounts.
+// secretName is the name of the Kubernetes Secret that docs/deploy/country/manifests.yaml mounts.
 const secretName = "keys"
 
 func newClusterSecretCommand(a *program.Session) *cobra.Command {

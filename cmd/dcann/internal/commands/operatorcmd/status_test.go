@@ -31,8 +31,8 @@ r1    a:3      nonvoter  -     -        -    -        -                    -    
 	}
 }
 
-// The status leaves out the term, which can be a random number of 19 digits, and shows a dash for an empty address. A
-// node that has been down since before the election has the contact "none": the leader cannot know when it was last up.
+// With a leader, the status omits the term, which can be a random 19-digit number, and shows a dash for an empty address. A node
+// that has been down since before the election shows "none" as its contact, because the leader cannot know when it was last up.
 func TestStatusOfALeader(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
@@ -58,8 +58,8 @@ func TestStatusNamesRelease(t *testing.T) {
 	for want, n := range map[string]wire.NodeStatus{
 		"v0.22.0":      {Version: "v0.22.0", Release: "0.22.0"},
 		"0.22.0+devel": {Version: "devel", Release: "0.22.0"},
-		"0.22.0":       {Release: "0.22.0"}, // without a leader, only a member's profile is known
-		"devel":        {Version: "devel"},  // an earlier release
+		"0.22.0":       {Release: "0.22.0"}, // without a leader, only the member's release is known
+		"devel":        {Version: "devel"},  // an older release reports only its build
 		"":             {},
 	} {
 		if got := version(n); got != want {
@@ -81,8 +81,8 @@ func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 	}
 }
 
-// Each row changes a healthy cluster of two voters and a replica. It has the exit code of cluster status --check, and the
-// number of voters that votersOf returns, where 0 means an error because they are not certain.
+// Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of cluster status --check,
+// and the number of voters that votersOf returns, where 0 means an error.
 func TestStatusCheckAndVoters(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -22,7 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// updateConfigHint ends the message of a command that changes the voters. file has the settings of the node that was asked.
+// updateConfigHint returns advice on updating the configuration files after the voters change. file is the queried node's
+// configuration file.
 func updateConfigHint(file string) string {
 	if onReadOnlyMount(file) {
 		return "list all voters at the source of these read-only settings: " + updateAtSource("NAME=HOST:PORT,…")
@@ -34,7 +35,7 @@ func updateAtSource(voters string) string {
 	return "dcann cluster update-config --node " + voters + " D/*/node.yaml"
 }
 
-// onReadOnlyMount is true for the settings in a container.
+// onReadOnlyMount reports whether path is on a read-only file system, as configuration files in a container are.
 func onReadOnlyMount(path string) bool {
 	const readOnly = 1 // ST_RDONLY on Linux, MNT_RDONLY on macOS
 	var mount syscall.Statfs_t
@@ -122,7 +123,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 	})
 }
 
-// findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
+// findVoters returns the voters given with --node, or else queries the leader for them. With --node, the cluster result is zero.
 func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []peerrpc.Peer,
 	cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {

@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// heardLately is how recently the leader must have heard from a member for its reported version to count. A
-// member that is down may come back with another release.
+// maxContactAge is how recently the leader must have heard from a member to trust its reported version. A member that is down may
+// come back with another release.
 const heardLately = 3 * time.Second
 
-// heardPatience is how long the command waits until the leader has heard from all members.
+// contactTimeout is how long the command waits for the leader to hear from all members.
 const heardPatience = 3 * time.Second
 
 func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
@@ -66,9 +66,9 @@ call the cluster version "level".`,
 	})
 }
 
-// nextVersion repeats clusterVersionFor for a while, because a new leader has not heard from all members yet.
+// nextVersion retries clusterVersionFor for up to contactTimeout, because a new leader may not have heard from all members yet.
 func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
-	reached := false // Client has its own limit for a node that does not answer
+	reached := false // adminrpc.Client already retries an unresponsive node
 	policy := retry.Policy{For: heardPatience, First: 100 * time.Millisecond,
 		If: func(error) (bool, time.Duration) { return reached, 0 }}
 	err = retry.Run(ctx, policy, func() (err error) {
@@ -82,9 +82,9 @@ func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint3
 	return seen, next, limit, err
 }
 
-// clusterVersionFor returns the highest cluster version that all members know, but never less than the present one. limit says
-// what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has
-// not heard from a member lately.
+// clusterVersionFor returns the highest cluster version that all members support, but never less than the current one. limit
+// explains what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has not heard
+// from a member recently.
 func clusterVersionFor(o wire.Overview) (next uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
