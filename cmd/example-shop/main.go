@@ -1,4 +1,4 @@
-// Example-shop serves the shop of apps/shop, for a company that the registry has accredited (docs/apps/grants.md).
+// Example-shop runs the example shop in apps/shop, for a company that the registry has accredited (docs/apps/grants.md).
 package main
 
 import (

@@ -1,7 +1,8 @@
-// Package hangup keeps SIGHUP from ending a server that has only just started, as when a certificate's renewal meets a restart.
+// Package hangup keeps SIGHUP from killing a server that is still starting, for example when a certificate renewal coincides with
+// a restart.
 //
-// The program's other packages take tens of milliseconds to initialise, so main would be too late. Go initialises this package
-// before nearly all of them, as long as it imports nothing more.
+// The program's other packages take tens of milliseconds to initialise, so catching the signal in main would be too late. Go
+// initialises this package before nearly all of them, as long as no imports are added to it.
 package hangup
 
 import (
@@ -15,5 +16,5 @@ var caught = make(chan os.Signal, 1)
 
 func init() { signal.Notify(caught, syscall.SIGHUP) }
 
-// Release lets SIGHUP end the process again. Every command but a server calls it.
+// Release restores the default action of SIGHUP, which ends the process. Every command except the servers calls it.
 func Release() { signal.Stop(caught) }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// NoteAbsent returns a hint if the texts mention commands that this build lacks, or else nil.
+// MissingCommandHint returns a hint if the texts mention commands that this build lacks, or else nil.
 func (s *Session) NoteAbsent(texts ...string) []string {
 	if s.Absent == nil {
 		return nil

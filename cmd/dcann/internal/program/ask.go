@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Interactive reports whether standard input is a terminal, where a person can be asked.
+// Interactive reports whether standard input is a terminal, so that the user can be prompted.
 func (s *Session) Interactive() bool { return isTerminal(s.Stdin) }
 
-// ReadStdin is ReadText for standard input. An interrupt ends it.
+// ReadStdin is like ReadText, but reads standard input. It returns early if ctx is cancelled.
 func (s *Session) ReadStdin(ctx context.Context, name string, limit int) ([]byte, error) {
 	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(name, limit)) })
 }
 
-// unlessDone returns when read does, or when ctx is done. Nothing interrupts a read of a terminal, so read then ends
-// with the process.
+// unlessDone runs read, and returns when it finishes or ctx is done. A terminal read cannot be interrupted, so after a
+// cancellation read keeps running until the process exits.
 func unlessDone[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
 	var result T
 	ended := make(chan error, 1)
@@ -38,8 +38,8 @@ func unlessDone[T any](ctx context.Context, read func() (T, error)) (none T, _ e
 	}
 }
 
-// Ask asks a question until the answer is yes or no. No answer has a default, because an empty line may be left over
-// from something that was pasted. The end of the input and an interrupt are errors.
+// Ask prompts until the user answers yes or no. There is no default, because an empty line may be left over from pasted text. End
+// of input and an interrupt are errors.
 func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error) {
 	if s.answers == nil {
 		s.answers = bufio.NewScanner(s.Stdin)

@@ -1,6 +1,6 @@
-// Package program is one run of dcann, without its commands. A Session holds the streams, the environment and the shared
-// flags, reads keys, and makes the clients of registries and vaults. The package also has the exit codes, usage errors,
-// and the reading of typed values.
+// Package program provides what all dcann commands share. A Session holds the streams, the environment and the global flags of
+// one run, reads keys, and creates registry and vault clients. The package also defines the exit codes and usage errors, and
+// parses user input.
 //
 // Start with Session in session.go.
 package program

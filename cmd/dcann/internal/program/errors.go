@@ -12,16 +12,16 @@ import (
 // The exit codes. Scripts depend on them.
 const (
 	ExitOK          = 0
-	ExitRefused     = 1 // a rule refused the request, or something is broken: the message says which
+	ExitRefused     = 1 // the request was rejected, or something is broken: see the message
 	ExitUsage       = 2 // the command line or the configuration is wrong; nothing was done
-	ExitUnavailable = 3 // a registry or a vault cannot be reached or cannot answer now; it is safe to try again
+	ExitUnavailable = 3 // a registry or vault is unreachable or temporarily unavailable; safe to retry
 )
 
-// limitedLookup marks the error of a lookup that a rate limit has refused.
+// limitedLookup tags the error of a rate-limited lookup.
 var limitedLookup = errtag.New("It is safe to repeat the command later.")
 
-// LookupError returns the error of a command that only reads. If its kind is Quota, the exit code becomes ExitUnavailable:
-// the lookup has no answer yet, and is safe to repeat. A write that exceeds a quota keeps ExitRefused.
+// LookupError wraps the error of a read-only command, so that a Quota error exits with ExitUnavailable: the lookup is safe to
+// repeat. A write that exceeds a quota still exits with ExitRefused.
 func LookupError(err error) error {
 	if errors.Is(err, registry.Quota) {
 		return limitedLookup.Of(err)

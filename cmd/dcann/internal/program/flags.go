@@ -8,20 +8,20 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// VariablePrefix begins the name of every environment variable that dcann reads for a flag.
+// VariablePrefix is the prefix of every environment variable that sets a flag.
 const VariablePrefix = "DCANN_"
 
-// Variable returns the name of the environment variable for a flag.
+// EnvName returns the name of the environment variable for a flag.
 func Variable(flag string) string {
 	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 const variablesAnnotation = "dcann_variables"
 
-// SetVariables names the variables of a flag, in place of DCANN_<NAME>. The first one that is set counts.
+// SetEnvNames sets the environment variables for a flag, replacing the default DCANN_<NAME>. The first one that is set wins.
 func SetVariables(f *pflag.Flag, names ...string) { annotate(f, variablesAnnotation, names...) }
 
-// VariablesOf returns the variables of a flag.
+// EnvNamesOf returns the names of a flag's environment variables.
 func VariablesOf(f *pflag.Flag) []string {
 	if names, ok := f.Annotations[variablesAnnotation]; ok {
 		return names
@@ -29,7 +29,7 @@ func VariablesOf(f *pflag.Flag) []string {
 	return []string{Variable(f.Name)}
 }
 
-// FromEnv sets a flag from its variable if the command line did not set it.
+// SetFromEnv sets a flag from its environment variable, unless the command line has set it.
 func (s *Session) FromEnv(f *pflag.Flag) error {
 	for _, name := range VariablesOf(f) {
 		if value, ok := s.Env[name]; ok && !f.Changed {
@@ -44,10 +44,10 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 
 const choicesAnnotation = "dcann_choices"
 
-// SetChoices names the only values that Set takes for a flag.
+// SetChoices declares the allowed values of a flag, for use by Set.
 func SetChoices(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
 
-// ChoicesOf returns the values of SetChoices, or nil.
+// ChoicesOf returns the values declared with SetChoices, or nil.
 func ChoicesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.

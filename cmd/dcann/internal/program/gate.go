@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// GateTransport returns what reaches the gate of a provider for a passport or a company. The provider has chosen
-// the address, so it must be public and https. If both are of test countries, http://localhost:PORT is allowed too.
-// With private, which is a flag's value, every address is.
+// GateTransport returns the transport with which own, a passport or a company, reaches a provider's gate. The provider chooses
+// the address, so it must be public and use https. If both identifiers are in test countries, http://localhost:PORT is allowed
+// too. If private is true (--allow-private), any address is allowed.
 func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
 	t, err := n.VaultTransport(private)
 	testCountries := err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned()
@@ -31,16 +31,16 @@ func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.Typed("retry") { // DCANN_RETRY must not let one lost vault hold up every command
+	if n.session.Typed("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
 		t = n.Retrying(t)
 	}
 	return gateTransport{t, n}, err
 }
 
-// Refused reports whether a request through a GateTransport has failed in a way that a retry does not change.
+// SawPermanentFailure reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
 func (n *Network) Refused() bool { return n.refused.Load() }
 
-// gateTransport notes refusals for Refused, since the clients of gates keep only the text of a transport's error.
+// gateTransport records permanent failures for SawPermanentFailure, because gate clients keep only the text of a transport error.
 type gateTransport struct {
 	next    http.RoundTripper
 	network *Network

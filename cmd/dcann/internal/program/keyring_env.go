@@ -16,15 +16,16 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
+// PassphraseVariable is the environment variable with the passphrase for encrypted keys. There is no such flag, because other
+// users can see a command line.
 const PassphraseVariable = VariablePrefix + "PASSPHRASE"
 
-// PassphraseUsage is the help of --passphrase-file.
+// PassphraseUsage is the help text of --passphrase-file.
 const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseVariable + ", or prompt)"
 
 var errNoPassphrase = fmt.Errorf("%w: give --passphrase-file, or set %s", keyring.ErrNoTerminal, PassphraseVariable)
 
-// keyringEnv is the keyring.Env of a session.
+// keyringEnv implements keyring.Env for a session.
 type keyringEnv struct{ session *Session }
 
 func (e keyringEnv) WalletDir() wallet.Dir { return e.session.Wallet }
@@ -43,8 +44,8 @@ func openTerminal() (*os.File, error) {
 	return os.Open("/dev/tty")
 }
 
-// AskSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
-// error is asked all the same.
+// AskSecret reads a line from the terminal without echo. If standard input is a pipe but standard error is a terminal, it prompts
+// on the controlling terminal.
 func (e keyringEnv) AskSecret(prompt string) (string, error) {
 	terminal, _ := e.session.Stdin.(*os.File)
 	if !e.session.Interactive() {

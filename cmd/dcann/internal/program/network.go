@@ -20,28 +20,28 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say. They share their
-// connections, which stay open until Close.
+// Network creates the clients and transports of one run, configured by --registry, --ca, --insecure and --proxy-all. They share
+// their connections, which stay open until Close.
 type Network struct {
 	session *Session
 	tls     *pemfile.Watched[*tls.Config] // the result of TLS; nil before its first call
 	refused atomic.Bool
 
 	mu      sync.Mutex
-	shared  *sharedTransports  // nil before the first use
-	windows *listretry.Windows // the same
+	shared  *sharedTransports  // nil before first use
+	windows *listretry.Windows // nil before first use
 
-	life       context.Context // of the work that Go starts
+	life       context.Context // context for the work that Go starts
 	end        context.CancelFunc
 	background sync.WaitGroup
 }
 
-// Go starts requests that run beside the command, at most until Close.
+// Go runs work in the background. Close cancels its context.
 func (n *Network) Go(work func(context.Context)) {
 	n.background.Go(func() { work(n.life) })
 }
 
-// Close ends what Go has started, and closes the idle connections.
+// Close cancels and waits for the work started by Go, and closes idle connections.
 func (n *Network) Close() {
 	n.end()
 	n.background.Wait()
@@ -54,26 +54,26 @@ func (n *Network) Close() {
 	}
 }
 
-// descriptionAge is how long a command uses the registry's description of itself. Most steps of a write need it.
+// descriptionAge is how long a command caches the registry's self-description, which most steps of a write need.
 const descriptionAge = 10 * time.Second
 
-// Client makes a client of the registry that --registry names.
+// Client returns a new client for --registry.
 func (n *Network) Client() (*client.Client, error) { return n.ClientThatReads("") }
 
-// ClientThatReads makes a client whose reads have this consistency. An empty one means the registry's
+// ClientWithConsistency returns a new client for --registry whose reads have the consistency how. Empty means the registry's
 // default.
 func (n *Network) ClientThatReads(how wire.Consistency) (*client.Client, error) {
 	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
 		DescriptionAge: descriptionAge})
 }
 
-// ClientWith makes a client with these options. It adds the transport and the user agent.
+// ClientWith returns a new client for --registry with the options o, to which it adds the transport and the user agent.
 func (n *Network) ClientWith(o client.Options) (*client.Client, error) {
 	return n.ClientAt(n.session.Registry, "--registry", o)
 }
 
-// ClientAt is ClientWith for the URL in another flag. The client follows a registry to other countries. Only
-// a registry on this machine may refer to an address that is not public, or not https.
+// ClientAt is like ClientWith, but connects to base, the value of the named flag. The client follows referrals to other
+// countries. Only a registry on this machine may refer it to a non-public or non-https address.
 func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client, error) {
 	t, err := n.Transport()
 	if err != nil {

@@ -12,22 +12,24 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// outcome is what a run learns on its way about whether the whole job is done.
+// outcome records the events of a run that Finish must report, even if the command itself succeeds.
 type outcome struct {
-	typedTrust, typedPassphrase bool // on the command line: a variable is for many commands, and may be ignored
+	typedTrust, typedPassphrase bool // given on the command line; environment variables may go unused
 	usedPassphrase              atomic.Bool
 	unproved                    error
-	parent                      *Session // see Aside
+	parent                      *Session // see NewIsolated
 }
 
-// NoteGuards notes which guards the command line has. The root calls it before it reads the environment.
+// RecordSecurityFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
+// applies the environment.
 func (s *Session) NoteGuards(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")
 }
 
-// RefusePassphrase is for a command that is about to write secrets without a passphrase. It refuses a typed --passphrase-file,
-// unless that has opened one of the command's keys, or one of laterKeys needs it. advice says how to encrypt the secrets.
+// RejectUnusedPassphrase is called by a command that is about to write unencrypted secrets. It returns an error if
+// --passphrase-file is on the command line, unless the passphrase has already decrypted a key, or one of laterKeys needs it.
+// advice says how to encrypt the secrets.
 func (s *Session) RefusePassphrase(advice string, laterKeys ...string) error {
 	if !s.outcome.typedPassphrase || s.outcome.usedPassphrase.Load() {
 		return nil
@@ -41,38 +43,41 @@ func (s *Session) RefusePassphrase(advice string, laterKeys ...string) error {
 	return EncryptsNothing(s.Command, advice)
 }
 
-// EncryptsNothing returns the refusal of --passphrase-file by a command that writes secrets.
+// UnusedPassphraseError returns the usage error for --passphrase-file on a command that writes unencrypted secrets.
 func EncryptsNothing(c Command, advice string) error {
 	return errtag.Usagef("--passphrase-file does not encrypt what %s writes: %s", c.CommandPath(), advice)
 }
 
-// notePassphraseUsed notes that the passphrase has been asked for, to open or to seal something.
+// notePassphraseUsed records that the passphrase was requested, to decrypt or encrypt something.
 func (s *Session) notePassphraseUsed() {
 	cmp.Or(s.outcome.parent, s).outcome.usedPassphrase.Store(true)
 }
 
-// WarnOfIdlePassphrase says, once, that a typed --passphrase-file has had no effect. A server calls it when it is ready.
+// WarnOfUnusedPassphrase warns, at most once, if --passphrase-file is on the command line but has had no effect. A server calls
+// it when it is ready.
 func (s *Session) WarnOfIdlePassphrase() {
 	if s.outcome.typedPassphrase && !s.outcome.usedPassphrase.Swap(true) {
 		s.Say("WARNING: --passphrase-file was not needed, and has encrypted nothing: this command read no encrypted key")
 	}
 }
 
-// Aside returns a session that shares no settings with s, to check those of a server. Only the passphrase is the same.
+// NewIsolated returns a session for checking a server's settings. It inherits none of the settings of s except the passphrase and
+// the output format.
 func (s *Session) Aside(env map[string]string) *Session {
 	return &Session{Stdin: s.Stdin, Stdout: io.Discard, Stderr: s.Stderr, Now: s.Now, Output: s.Output,
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}
 }
 
-// NoteUnproved notes that the proof of an accepted change has failed its check. The command goes on, so that the user gets the
-// identifier or the recovery sheet. With a typed --trust, it then fails.
+// RecordProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
+// still gets the identifier or the recovery sheet. If --trust is on the command line, Finish then returns an error.
 func (s *Session) NoteUnproved(cause error) {
 	if s.outcome.typedTrust {
 		s.outcome.unproved = cause
 	}
 }
 
-// Conclude returns the error of a run whose command has returned none.
+// Finish is called after a command succeeds. It warns about an unused passphrase, and returns any error saved by
+// RecordProofFailure.
 func (s *Session) Conclude() error {
 	s.WarnOfIdlePassphrase()
 	if s.outcome.unproved != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A name gets its label only if people see both streams. A script that captures it gets the name alone.
+// ShowName prints the label only if both streams are terminals. A script that captures stdout gets only the name.
 func TestNameIsLabelledAtATerminal(t *testing.T) {
 	t.Parallel()
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0) // it echoes what is written to it

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The column of names is at least as wide as asked, here 4, and grows for a longer name. A tab in a value is escaped.
+// The label column has the requested minimum width, here 4, and grows for a longer label. A tab in a value is escaped.
 func TestPrintNamed(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// retryPause is the time between two tries to reach a server.
+// retryPause is the delay between attempts to reach a server.
 const retryPause = 200 * time.Millisecond
 
-// Retrying applies --retry to a server whose client has no retries of its own. It repeats a request that found no connection, and so
-// was never sent.
+// Retrying wraps next so that it honours --retry, for clients without their own retries. It repeats only requests that failed to
+// connect, and so were never sent.
 func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
 	if n.session.Retry <= 0 {
 		return next
@@ -25,7 +25,7 @@ func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
 	return retrying{next, n.outages()}
 }
 
-// outages returns the outages that all transports of this run have met, so that each is waited for once.
+// outages returns the outage tracker that all transports of this run share, so that each outage is waited for only once.
 func (n *Network) outages() *listretry.Windows {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -35,7 +35,7 @@ func (n *Network) outages() *listretry.Windows {
 	return n.windows
 }
 
-// RetryIf returns the policy of --retry for the errors that again selects, or for all errors if again is nil.
+// RetryIf returns a retry policy that honours --retry. It retries the errors that again selects, or all errors if again is nil.
 func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy {
 	return retry.Policy{For: s.Retry, First: retryPause, If: again}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/internal/bytesize"
 )
 
-// Progress shows on a terminal how far a long copy or list is. It overwrites the same line each time. If stderr is
-// not a terminal, it writes nothing.
+// Progress displays the progress of a long copy or listing on a single terminal line. If stderr is not a terminal, it writes
+// nothing.
 type Progress struct {
-	w    io.Writer // nil: stderr is no terminal
+	w    io.Writer // nil if stderr is not a terminal
 	what string
 	now  func() time.Time
 	told time.Time
@@ -25,7 +25,7 @@ func (s *Session) Progress(what string) *Progress {
 	return p
 }
 
-// At reports that done of total bytes are copied. total is 0 or less if it is unknown.
+// SetBytes reports that done of total bytes have been copied. total is 0 or less if it is unknown.
 func (p *Progress) At(done, total int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
@@ -38,7 +38,7 @@ func (p *Progress) At(done, total int64) {
 	}
 }
 
-// Count reports that done things are finished, which is a share of all, from 0 to 1. share is 0 if it is unknown.
+// Count reports that done items are finished. share is the finished fraction, from 0 to 1, or 0 if it is unknown.
 func (p *Progress) Count(done int, share float64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
@@ -61,10 +61,10 @@ func (p *Progress) End() {
 	}
 }
 
-// ByteCount returns n as text, with a unit and at most one decimal place.
+// FormatBytes returns n as text, with a unit and at most one decimal place.
 func ByteCount(n int64) string { return bytesize.Format(n) }
 
-// Reader returns a reader that reports how much of r is read. total is as for At.
+// Reader wraps r so that reads update the progress. total is as for SetBytes.
 func (p *Progress) Reader(r io.Reader, total int64) io.Reader {
 	if p.w == nil {
 		return r

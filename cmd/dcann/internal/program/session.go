@@ -20,13 +20,13 @@ import (
 // makes a new one, so that tests can run in parallel.
 type Session struct {
 	Stdin   io.Reader
-	Stdout  io.Writer // only the result that the command is asked for: scripts read it
+	Stdout  io.Writer // only the command's result, because scripts read it
 	Stderr  io.Writer // progress, explanations, errors
 	Env     map[string]string
 	Now     func() time.Time
 	Version string // of this binary
-	Release string // the number of its release, which Version may lack
-	AtEnd   func() // if set, it is called when everything is written, before the process ends
+	Release string // the release number, which Version may lack
+	AtEnd   func() // if set, called after all output, before the process exits
 
 	// LogsJSON is set in a server with log-format json. Each message, and the final error, is then one line of JSON.
 	LogsJSON bool
@@ -34,7 +34,7 @@ type Session struct {
 	Args    []string // as typed
 	Command Command  // the command that runs
 
-	Variables []string // of the environment, which this or another command reads
+	Variables []string // environment variables that some server command reads
 	Absent    []string // the commands that this build lacks, such as "strand move"
 
 	Registry    string        // --registry
@@ -51,15 +51,15 @@ type Session struct {
 	OutboxDir      string        // --outbox
 	TrustFile      string        // --trust
 	ProofWait      time.Duration // --proof-wait
-	Yes            bool          // --yes, of the commands that may ask
-	Zone           ZoneFlags     // flags of some commands; the others have only the environment
+	Yes            bool          // --yes, for commands that prompt
+	Zone           ZoneFlags     // commands without these flags read only the environment
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
 
-	targets map[string]Target // the output paths that the root has checked
+	targets map[string]Target // output paths that the root command has checked
 	outcome outcome
 
-	parts   sync.Once // ties keyring and network to this session
+	parts   sync.Once // initialises keyring and network
 	keyring *keyring.Keyring
 	network Network
 	zone    sharedZone
@@ -67,7 +67,7 @@ type Session struct {
 	answers *bufio.Scanner // reads Stdin for Ask
 }
 
-// Command is what the libraries see of a command line. A cobra command has these methods.
+// Command is the subset of cobra.Command that this package needs.
 type Command interface {
 	CommandPath() string
 	Context() context.Context
@@ -75,13 +75,13 @@ type Command interface {
 	LocalNonPersistentFlags() *pflag.FlagSet
 }
 
-// Keyring returns the reader of this run's keys.
+// Keyring returns the keyring that loads this run's keys.
 func (s *Session) Keyring() *keyring.Keyring {
 	s.parts.Do(s.tieParts)
 	return s.keyring
 }
 
-// Network returns the maker of this run's clients and transports.
+// Network returns the factory for this run's clients and transports.
 func (s *Session) Network() *Network {
 	s.parts.Do(s.tieParts)
 	return &s.network
@@ -93,12 +93,12 @@ func (s *Session) tieParts() {
 	s.network.life, s.network.end = context.WithCancel(context.Background())
 }
 
-// RetryIsGiven tells --retry 0 from the default.
+// RetryIsGiven reports whether --retry was set, which distinguishes --retry 0 from the default.
 func (s *Session) RetryIsGiven() bool {
 	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
 }
 
-// Typed reports whether a flag is on the command line, and not only in the environment.
+// OnCommandLine reports whether a flag was given on the command line, and not only in the environment.
 func (s *Session) Typed(flag string) (typed bool) {
 	if s.Command != nil {
 		s.Command.Flags().Visit(func(f *pflag.Flag) { typed = typed || f.Name == flag })
@@ -106,7 +106,7 @@ func (s *Session) Typed(flag string) (typed bool) {
 	return typed
 }
 
-// RefuseTyped returns a usage error if one of these flags is on the command line. when says which runs do not use them.
+// RejectFlags returns a usage error if any of flags is on the command line. when completes the message "--flag has no effect …".
 func (s *Session) RefuseTyped(when string, flags ...string) error {
 	for _, flag := range flags {
 		if s.Typed(flag) {
@@ -116,7 +116,7 @@ func (s *Session) RefuseTyped(when string, flags ...string) error {
 	return nil
 }
 
-// Clock returns the time that statements carry, in Unix seconds.
+// NowUnix returns the current time in Unix seconds, for the timestamps of signed statements.
 func (s *Session) Clock() int64 { return s.Now().Unix() }
 
 // ParseID parses an identifier from the command line. Its errors are usage errors.

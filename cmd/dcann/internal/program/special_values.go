@@ -16,23 +16,24 @@ import (
 const (
 	neverAnnotation   = "dcann_never"   // the value that switches the setting off
 	zeroAnnotation    = "dcann_zero"    // the default that 0 stands for
-	warningAnnotation = "dcann_warning" // about the value that was typed, until it is printed
+	warningAnnotation = "dcann_warning" // a pending warning about the value that was set
 )
 
-// smallSize is the number of bytes below which a size without a unit was probably meant in a larger one.
+// smallSize is the threshold, in bytes, below which a size without a unit is probably a mistake.
 const smallSize = 64 << 10
 
-// dotBeforeThreeDigits matches a number such as 10.000, which is ten thousand in a setting for whole numbers.
+// dotBeforeThreeDigits matches a number such as 10.000, which an integer setting would read as ten thousand.
 var dotBeforeThreeDigits = regexp.MustCompile(`^\+?[1-9]\d{0,2}\.\d{3}$`)
 
-// AllowNever lets these flags take the word never, which sets them to the value off.
+// AllowNever lets the named flags accept the word "never", which sets them to the value in off.
 func AllowNever(flags *pflag.FlagSet, off string, names ...string) {
 	for _, name := range names {
 		annotate(flags.Lookup(name), neverAnnotation, off)
 	}
 }
 
-// ZeroMeansDefault marks flags for which 0 selects the default. People type 0 to switch something off, so it gets a warning.
+// ZeroMeansDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
+// a warning.
 func ZeroMeansDefault(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f := flags.Lookup(name)
@@ -44,14 +45,15 @@ func ZeroMeansDefault(flags *pflag.FlagSet, names ...string) {
 	}
 }
 
-// describedDefault returns the default that the help of a flag names, or "".
+// describedDefault returns the default stated in a flag's help text, or "".
 func describedDefault(f *pflag.Flag) string {
 	_, described, _ := strings.Cut(f.Usage, "(default")
 	described, _, _ = strings.Cut(described, ")")
 	return strings.TrimLeft(described, ": ")
 }
 
-// ValueInForce returns what the value of a flag means: the word never, the default in the words of its help, or else the value.
+// EffectiveValue returns a flag's value for display: "never" if it is disabled, the default from its help text if it is zero or
+// unset, and otherwise the value itself.
 func ValueInForce(f *pflag.Flag) string {
 	value := f.Value.String()
 	isZero := slices.Contains([]string{"", "0", "0s"}, value)
@@ -78,7 +80,7 @@ func IsNever(typed string) bool {
 	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.Trim(typed)))
 }
 
-// valueWarning returns a warning if the value that f was just set to is probably not what was meant, or else "".
+// valueWarning returns a warning if the value just assigned to f is probably a mistake, or else "".
 func valueWarning(f *pflag.Flag) string {
 	isZero := slices.Contains([]string{"0", "0s"}, f.Value.String())
 	if meaning := f.Annotations[zeroAnnotation]; meaning != nil && isZero {
@@ -114,7 +116,7 @@ func asFraction(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// WarnOfValues prints the warnings about the values that Set has given to flags, each only once.
+// WarnOfValues prints the pending warnings about suspicious flag values that Set has recorded, and clears them.
 func (s *Session) WarnOfValues(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		for _, warning := range f.Annotations[warningAnnotation] {

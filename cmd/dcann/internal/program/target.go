@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// Target is the kind of an output path. It decides what may be replaced there, and what - means. A command declares its
-// output paths, and the root checks them before the command runs.
+// Target is the kind of an output path. It determines which existing files may be replaced, and whether - means standard output.
+// A command declares its output paths, and the root command checks them before it runs.
 type Target string
 
 // The kinds of output paths.
 const (
-	NewFile     Target = "new file"                    // replaces nothing
-	NewOrStdout Target = "new file or standard output" // the same, and takes -
+	NewFile     Target = "new file"                    // never replaces a file
+	NewOrStdout Target = "new file or standard output" // like NewFile, but also accepts -
 
 	// Each of these replaces only an earlier file of its kind, or an empty one.
 	Results     Target = "result of a list"
@@ -34,16 +34,19 @@ const (
 	MetricsFile Target = "metrics file of a test restore"
 	Sample      Target = "sample"
 
-	// Download replaces a file only with --replace. The command asks MayOverwrite, since only it knows what differs.
+	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only it knows whether
+	// the contents differ.
 	Download Target = "download"
 
-	// Edited is a file or directory that the command exists to change. The command reads it first, and refuses another format.
+	// EditedFile is a file or directory that the command modifies in place. The command reads it first, and rejects any other
+	// format.
 	Edited Target = "edited file"
 
-	// Resumed is a new file, or the one of an interrupted run. The command recognises that, and replaces nothing.
+	// ResumableFile is a new file, or one left by an interrupted run. The command recognises the latter, and replaces nothing.
 	Resumed Target = "resumed file"
 
-	// Backup is like NewOrStdout, but internal/backups refuses an existing file: it has a time limit for a disk that hangs.
+	// BackupFile is like NewOrStdout, but the check for an existing file is left to internal/backups, which has a timeout for a
+	// hung disk.
 	Backup Target = "backup"
 )
 
@@ -52,12 +55,12 @@ const Stdout = "-"
 
 const targetAnnotation = "dcann_target"
 
-// Declare makes a flag an output path of this kind.
+// Declare registers the named flag as an output path of kind t.
 func (t Target) Declare(flags *pflag.FlagSet, name string) {
 	annotate(flags.Lookup(name), targetAnnotation, string(t))
 }
 
-// TargetOf returns the kind of a flag, or "" if it is no output path.
+// TargetOf returns the kind of a flag's output path, or "" if the flag is not an output path.
 func TargetOf(f *pflag.Flag) Target {
 	if kind := f.Annotations[targetAnnotation]; kind != nil {
 		return Target(kind[0])
@@ -69,7 +72,7 @@ func (t Target) streams() bool {
 	return t == NewOrStdout || t == Results || t == Sample || t == Download || t == Backup
 }
 
-// Check refuses a path at which a file of this kind would destroy another. It changes nothing.
+// Check returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
 func (t Target) Check(path string) error {
 	switch {
 	case path == "", path == Stdout && t.streams():
@@ -84,7 +87,7 @@ func (t Target) Check(path string) error {
 
 	info, err := os.Stat(path)
 	switch {
-	case err != nil: // nothing is there, or the write says what is wrong
+	case err != nil: // the file does not exist, or the write will report the error
 		return nil
 	case !info.Mode().IsRegular() && (t == Edited || t == Sample):
 		return nil
@@ -117,7 +120,7 @@ func checkNew(path string) error {
 	return err
 }
 
-// readStart returns as much of a file as a key can have.
+// readStart returns the start of a file, up to the maximum size of a key file.
 func readStart(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -131,7 +134,7 @@ func secretError(path string) error {
 	return fmt.Errorf("%s has a key or a recovery sheet, and is never written over: name another file", path)
 }
 
-// AddTarget checks an output path of this run, and lets Write use it. args are the command's other arguments.
+// AddTarget checks an output path, and registers it for Write. args are the command's other arguments.
 func (s *Session) AddTarget(t Target, path string, args []string) error {
 	if s.targets == nil {
 		s.targets = map[string]Target{}
@@ -140,7 +143,7 @@ func (s *Session) AddTarget(t Target, path string, args []string) error {
 
 	var err error
 	switch t {
-	case Results: // an earlier result is also a list
+	case Results: // an earlier result file is also a valid input list
 		err = s.checkNotInput(path, args...)
 	case ReadyFile, MetricsFile, Sample, Edited:
 		err = s.checkNotInput(path)
@@ -148,7 +151,8 @@ func (s *Session) AddTarget(t Target, path string, args []string) error {
 	return cmp.Or(err, t.Check(path))
 }
 
-// checkNotInput refuses a file that the command also gets as standard input, in a flag that takes a file, or in inputs.
+// checkNotInput returns an error if path is also an input of the command: standard input, the value of a file flag, or one of
+// inputs.
 func (s *Session) checkNotInput(path string, inputs ...string) error {
 	out, err := os.Stat(path)
 	if err != nil || path == Stdout || !out.Mode().IsRegular() {
@@ -176,7 +180,8 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	return nil
 }
 
-// MayOverwrite returns nil if a download may replace the file at path, whatever the download has. replace is --replace.
+// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents. replace
+// is the value of --replace.
 func (s *Session) MayOverwrite(path string, replace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)
@@ -198,13 +203,14 @@ func (s *Session) MayOverwrite(path string, replace bool) error {
 	return nil
 }
 
-// Write writes a whole file to one of the command's declared output paths, or nothing.
+// Write writes content to path, which must be one of the command's declared output paths. A regular file is written completely or
+// not at all.
 func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	t := s.targets[path]
 	if t == "" || t == Download || t == Backup {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
-	if err := t.Check(path); err != nil { // again, since time has passed
+	if err := t.Check(path); err != nil { // the file may have changed since AddTarget
 		return errtag.Usage(err)
 	}
 

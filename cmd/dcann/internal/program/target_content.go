@@ -9,34 +9,35 @@ import (
 	"github.com/dcann/dcann/internal/keyfile"
 )
 
-// earlierFiles matches the start of each kind of file that a later run replaces, as any release has written it.
+// earlierFiles matches the start of each kind of replaceable output file, in the format of any release.
 var earlierFiles = map[Target]*regexp.Regexp{
 	Results: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
-		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // the header of CSV
+		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // CSV header
 		`|^did:dcann:\S+  ([a-z-]+ (passport|organisation)?(, .*)?\r?\n|(accepted|withdrawn) \S+  )` + // text
-		`|^.*  [a-z-]+: .* \(line \d+\)\r?\n`), // text that begins with a refusal
+		`|^.*  [a-z-]+: .* \(line \d+\)\r?\n`), // text that begins with a failed row
 	ReadyFile:   regexp.MustCompile(`^\{"http":"(\\.|[^"])*"(,"(issuer|wallet|key|zone|api|admin|monitor|country)":"(\\.|[^"])*")*\}\s*$`),
 	MetricsFile: regexp.MustCompile(`^# HELP dcann_rehearsal_`),
 	Sample:      regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }
 
-// recognises reports whether a file that starts so is of this kind, or empty. A crash can leave a file of zero bytes.
+// recognises reports whether a file that begins with start is of kind t, or blank. A crash can leave a file empty or full of
+// zeros.
 func (t Target) recognises(start []byte) bool {
 	blank := len(start) < keyfile.MaxBytes && len(bytes.Trim(start, "\x00\r\n")) == 0
 	return blank || earlierFiles[t].Match(start)
 }
 
-// secretLine matches a private key in PEM, of age, of PuTTY or of a signed note, and the first line of a recovery sheet.
+// secretLine matches a private key in PEM, age, PuTTY or signed note format, and the first line of a recovery sheet.
 var secretLine = regexp.MustCompile(
 	`(?m)^\s*(-----BEGIN [A-Z ]*PRIVATE KEY-----|AGE-SECRET-KEY-|PuTTY-User-Key|PRIVATE\+KEY\+|dcann-recovery-\d)`)
 
-// isSecret reports whether a file that starts so has a private key, sealed or not, or a recovery sheet.
+// isSecret reports whether a file that begins with start contains a private key, encrypted or not, or a recovery sheet.
 func isSecret(start []byte) bool {
 	key, err := keyfile.Parse(start)
-	sealedKey := errors.Is(err, keyfile.ErrSealed) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
-	if sealedKey || err == nil && key.Private != nil {
+	encryptedKey := errors.Is(err, keyfile.ErrSealed) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
+	if encryptedKey || err == nil && key.Private != nil {
 		return true
 	}
-	text, _ := input.Text(start, "") // none for a file that is not text
+	text, _ := input.Text(start, "") // empty for a binary file
 	return secretLine.Match(text)
 }

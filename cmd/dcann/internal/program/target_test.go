@@ -12,7 +12,7 @@ import (
 	"filippo.io/age/armor"
 )
 
-// The earlier files have the form that 0.20.0 wrote.
+// The existing files are in the format that 0.20.0 wrote.
 func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:babc"
@@ -65,7 +65,7 @@ func TestSheetIsSecretInAnyEncoding(t *testing.T) {
 	}
 }
 
-// Keys are sealed with a passphrase. A file that is encrypted to an age key is the user's own data.
+// Key files are encrypted with a passphrase. A file that is encrypted to an age key is the user's own data.
 func TestOnlyAgeFileWithPassphraseCountsAsKey(t *testing.T) {
 	t.Parallel()
 	identity, keyErr := age.GenerateHybridIdentity()

@@ -21,7 +21,7 @@ func PrintLine(w io.Writer, format string, args ...any) error {
 	return err
 }
 
-// First returns name for the first of several lines, and nothing for the others.
+// LabelFirst returns name if i is 0, and "" otherwise. It labels only the first of several lines.
 func First(i int, name string) string {
 	if i > 0 {
 		return ""
@@ -34,7 +34,7 @@ func PrintTable(w io.Writer, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), rows)
 }
 
-// PrintNamed is PrintTable for rows of a name and a text. The column of names is at least width wide.
+// PrintLabelled is like PrintTable, for rows of a label and a value. The label column is at least width wide.
 func PrintNamed(w io.Writer, width int, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
 }
@@ -50,7 +50,7 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	_ = table.Flush()
 }
 
-// PrintContent copies a stranger's file to stdout. A terminal gets it escaped by Visible, but for line ends and tabs.
+// PrintContent copies untrusted content to stdout. On a terminal, it escapes everything except line ends and tabs with Visible.
 func (s *Session) PrintContent(content io.Reader) error {
 	if !isTerminal(s.Stdout) {
 		_, err := io.Copy(s.Stdout, content)
@@ -74,10 +74,10 @@ func (s *Session) PrintContent(content io.Reader) error {
 	}
 }
 
-// PrintsToTerminal reports whether stdout is a terminal.
+// StdoutIsTerminal reports whether stdout is a terminal.
 func (s *Session) PrintsToTerminal() bool { return isTerminal(s.Stdout) }
 
-// SaysToTerminal reports whether stderr is a terminal.
+// StderrIsTerminal reports whether stderr is a terminal.
 func (s *Session) SaysToTerminal() bool { return isTerminal(s.Stderr) }
 
 func isTerminal(stream any) bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// TLS returns the settings for an https registry. It trusts the authorities in --ca, or else those
-// of the system. The first call of a run reads the file, and warns of --insecure.
+// TLS returns the TLS configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The first
+// call in a run reads the file, and warns about --insecure.
 func (n *Network) TLS() (*tls.Config, error) {
 	current, err := n.CurrentTLS()
 	if err != nil {
@@ -23,7 +23,7 @@ func (n *Network) TLS() (*tls.Config, error) {
 	return current(), nil
 }
 
-// CurrentTLS is TLS for a program that runs for long. The function follows the changes of the file in --ca.
+// CurrentTLS is like TLS, for long-running programs. The returned function picks up changes to the --ca file.
 func (n *Network) CurrentTLS() (func() *tls.Config, error) {
 	if n.tls != nil {
 		return n.tls.Value, nil
@@ -44,7 +44,7 @@ func (n *Network) CurrentTLS() (func() *tls.Config, error) {
 	return watched.Value, nil
 }
 
-// Warnings returns a function that says if the file in --ca has become unusable. Call it after the transports were made.
+// Warnings returns a function that warns if the --ca file has become unusable. Call Warnings after the transports are created.
 func (n *Network) Warnings() func() []string {
 	watched := n.tls
 	return func() []string { return watched.Warnings("ca") }
@@ -68,13 +68,14 @@ func loadTLS(ca string, insecure bool) (*tls.Config, error) {
 	return config, nil
 }
 
-// transport sends a client's requests. If the registry's certificate is refused, its error says what to type.
+// transport adds advice to the error if the registry's certificate is rejected.
 type transport struct {
 	next http.RoundTripper
 	ca   string // --ca
 }
 
-// sharedTransports have the connections of a run. A connection that was made without the guard must not carry a guarded request.
+// sharedTransports holds a run's connection pools. They are separate because a connection that was opened without the
+// private-address guard must not carry a guarded request.
 type sharedTransports struct{ unguarded, guarded http.RoundTripper }
 
 func (n *Network) transports() (*sharedTransports, error) {
@@ -92,10 +93,10 @@ func (n *Network) transports() (*sharedTransports, error) {
 	return n.shared, nil
 }
 
-// keepOpen hides a transport's method CloseIdleConnections. A client that is closed then leaves its connections to the next one.
+// keepOpen hides a transport's CloseIdleConnections method, so that closing one client leaves the connections open for the next.
 type keepOpen struct{ http.RoundTripper }
 
-// Transport returns the transport with the settings of --ca and --insecure.
+// Transport returns the transport for addresses that the user has chosen. It honours --ca and --insecure.
 func (n *Network) Transport() (http.RoundTripper, error) {
 	shared, err := n.transports()
 	if err != nil {
@@ -104,8 +105,8 @@ func (n *Network) Transport() (http.RoundTripper, error) {
 	return transport{shared.unguarded, n.session.CA}, nil
 }
 
-// GuardedTransport returns the transport for addresses that others have chosen, with the settings of --ca, --insecure
-// and the flags for a proxy.
+// GuardedTransport returns the transport for addresses that third parties have chosen, which blocks private addresses. It honours
+// --ca, --insecure and the proxy flags.
 func (n *Network) GuardedTransport() (http.RoundTripper, error) {
 	shared, err := n.transports()
 	if err != nil {
@@ -114,7 +115,7 @@ func (n *Network) GuardedTransport() (http.RoundTripper, error) {
 	return keepOpen{shared.guarded}, nil
 }
 
-// GuardedWith returns a new transport like GuardedTransport, with other settings for TLS, which can be nil.
+// NewGuardedTransport is like GuardedTransport, but returns a new transport with its own TLS configuration, which may be nil.
 func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
 	switch {
 	case n.session.ProxyByName:
@@ -125,7 +126,7 @@ func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
 	return fetch.NewTransport(config)
 }
 
-// The help of --proxy-all and --proxy-by-name.
+// Help texts of --proxy-all and --proxy-by-name.
 const (
 	ProxyAllUsage    = "also use HTTPS_PROXY for third-party addresses, such as other countries and vaults"
 	ProxyByNameUsage = "like --proxy-all, but the proxy resolves host names and must block private addresses"
@@ -139,7 +140,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return res, err
 }
 
-// advice says what helps against a refused certificate.
+// advice suggests a fix for a certificate verification error.
 func (t transport) advice(err error) string {
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, elsewhere := errors.AsType[x509.HostnameError](err)

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Set sets a flag to a value as a person has typed it: on the command line, in the environment or in a file. The
-// flag's type, its Choices and its name say how the value is read. The error does not name the flag or the value.
+// Set sets a flag from user input on the command line, in the environment or in a file. The flag's type, choices and name
+// determine how the value is parsed. The error includes neither the flag's name nor the value.
 func Set(f *pflag.Flag, typed string) error {
 	switch f.Value.(type) {
 	case typedValue, typedList:
@@ -98,7 +98,7 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 
 	var items []string
 	for _, line := range lines {
-		if last := len(line) - 1; len(lines) > 1 && strings.TrimSpace(line[last]) == "" { // a blank line, or a comma at its end
+		if last := len(line) - 1; len(lines) > 1 && strings.TrimSpace(line[last]) == "" { // a blank line, or a trailing comma
 			line = line[:last]
 		}
 		items = append(items, line...)
@@ -122,8 +122,8 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 	return line.String(), err
 }
 
-// clean returns a text in the form that the commands take. What it cannot read, it mostly leaves to the command to
-// refuse, which knows what else the flag may be. Free text and the names of files stay as they are.
+// clean normalises a string flag's value. It passes most unparsable values through, so that the command, which knows what else
+// the flag accepts, can reject them. Free text and file names are not changed.
 func clean(f *pflag.Flag, typed string) (string, error) {
 	if typed == "" {
 		return "", nil
@@ -145,7 +145,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "frequency":
 		return input.Frequency(typed), nil
 	case "country", "jurisdiction":
-		if f.Value.Type() == "string" { // dcann zone has a list of files of this name
+		if f.Value.Type() == "string" { // in dcann zone, --country is a list of files
 			country, err := input.Country(typed)
 			return string(country), err
 		}
@@ -177,8 +177,8 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	return typed, nil
 }
 
-// cleanDomain refuses an internationalised name, and gives its ASCII form. It does not convert the name silently, because a
-// look-alike letter would turn it into another domain.
+// cleanDomain rejects an internationalised name, with its ASCII form in the error. It does not convert the name silently, because
+// a look-alike letter would turn it into another domain.
 func cleanDomain(typed string) (string, error) {
 	domain := strings.ToLower(input.Token(typed))
 	if ascii, err := idna.Lookup.ToASCII(domain); err == nil && ascii != domain {
@@ -189,7 +189,7 @@ func cleanDomain(typed string) (string, error) {
 
 var afterComma = regexp.MustCompile(`, +(https?://)`)
 
-// CleanID returns the identifier that typed is, or else typed.
+// CleanID returns typed in canonical form if it is an identifier, and otherwise unchanged.
 func CleanID(typed string) string {
 	if id, err := input.ID(typed); err == nil {
 		return string(id)
@@ -197,7 +197,7 @@ func CleanID(typed string) string {
 	return typed
 }
 
-// typedValue is the value of a flag that is set as Set describes.
+// typedValue wraps a flag's value so that it parses input as Set does.
 type typedValue struct {
 	pflag.Value
 	flag *pflag.Flag
@@ -205,16 +205,16 @@ type typedValue struct {
 
 func (v typedValue) Set(typed string) error { return set(v.flag, v.Value, typed) }
 
-// typedList is a typedValue that is still a list.
+// typedList is a typedValue that also implements pflag.SliceValue.
 type typedList struct {
 	typedValue
 	pflag.SliceValue
 }
 
-// TakeTyped makes flags read the command line as Set does.
+// NormaliseFlagInput wraps the flags' values so that command-line input is parsed as by Set.
 func TakeTyped(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Value.Type() == "YAML" { // a process.Tree, which the reader of the file must recognise
+		if f.Value.Type() == "YAML" { // not wrapped: the config file reader must recognise the type
 			return
 		}
 

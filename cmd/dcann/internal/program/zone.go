@@ -22,7 +22,8 @@ type ZoneFlags struct {
 // Add adds --zone and --zone-root. Several commands may share them.
 func (z *ZoneFlags) Add(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 
-// set returns the flags. A command that has not added them still reads their variables.
+// set returns the flag set, creating it if needed, so that a command without these flags can still read their environment
+// variables.
 func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -34,10 +35,10 @@ func (z *ZoneFlags) set() *pflag.FlagSet {
 	return z.flags
 }
 
-// ErrNoZone says that neither flag is set.
+// ErrNoZone means that neither --zone nor --zone-root is set.
 var ErrNoZone = errtag.Usagef("a root zone is needed: give its location with --zone, and its trusted root file with --zone-root")
 
-// Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
+// Config returns the zone configuration from the flags and the environment, with Dir unset. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	switch err := cmp.Or(s.FromEnv(z.set().Lookup("zone")), s.FromEnv(z.set().Lookup("zone-root"))); {
 	case err != nil:
@@ -60,14 +61,14 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	return c, err
 }
 
-func shown(places []string) (all []string) {
-	for _, place := range places {
-		all = append(all, outbound.Shown(place))
+func shown(sources []string) (all []string) {
+	for _, source := range sources {
+		all = append(all, outbound.Shown(source))
 	}
 	return all
 }
 
-// ResolverDir returns where commands keep what a resolver has proved, or "" without a wallet directory.
+// ResolverDir returns the directory in which commands store a resolver's verified state, or "" if there is no wallet directory.
 func (s *Session) ResolverDir() resolver.Dir {
 	if s.Wallet == "" {
 		return ""

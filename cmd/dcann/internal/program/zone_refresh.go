@@ -18,27 +18,28 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file refreshes a command's copy of the root zone: once, and beside the command's first reads. A command that runs for
-// longer refreshes it as often as a server does.
+// This file refreshes a command's copy of the root zone, once, concurrently with the command's first reads. A long-running
+// command refreshes it as often as a server does.
 
-// sharedZone has the latest refresh of a run. It is safe for concurrent use.
+// sharedZone holds a run's latest zone refresh. It is safe for concurrent use.
 type sharedZone struct {
 	optional atomic.Bool // see AwaitZone
 
 	mu     sync.Mutex
-	latest *zoneRefresh // nil before the first
+	latest *zoneRefresh // nil before the first refresh
 }
 
-// zoneRefresh is one refresh of the copy in the wallet directory.
+// zoneRefresh is one refresh of the root zone that is cached in the wallet directory.
 type zoneRefresh struct {
 	follower *federation.Follower
 	began    time.Time
 	done     chan struct{} // closed once err is set
 	err      error
-	reported atomic.Bool // a caller has got the result
+	reported atomic.Bool // a caller has received the result
 }
 
-// holds reports whether the result may serve another caller. If there is no zone at all, each caller has a try of its own.
+// reusable reports whether another caller can share this refresh. If it ended without any zone, each later caller starts a new
+// attempt.
 func (r *zoneRefresh) holds() bool {
 	select {
 	case <-r.done:
@@ -59,11 +60,11 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 	}
 }
 
-// BeginZone starts to refresh the root zone, if the command has one. Its errors are left to FollowZone.
+// StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) BeginZone() { _, _ = s.beginZone() }
 
-// AwaitZone returns when a refresh that has begun is over, whatever its result. It is for a write, which needs the zone only for
-// its proof. So it ends the retries of --retry: an outage of the zone must not hold up the removal of a stolen key.
+// AwaitZone waits for a refresh in progress to end, and ignores its result. Writes call it, because they need the zone only for
+// their proof. It also stops the refresh from retrying: a zone outage must not delay the removal of a stolen key.
 func (s *Session) AwaitZone(ctx context.Context) error {
 	s.zone.optional.Store(true)
 
@@ -77,8 +78,8 @@ func (s *Session) AwaitZone(ctx context.Context) error {
 	return refresh.wait(ctx)
 }
 
-// StoredZone is BeginZone, and returns the follower with the copy in the wallet directory. It returns nil if there is no copy.
-// The copy may be out of date: use it to send reads, and never to verify their answers.
+// StoredZone starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached zone, or
+// nil if there is none. The cached zone may be out of date: use it to route reads, never to verify the responses.
 func (s *Session) StoredZone() *federation.Follower {
 	refresh, err := s.beginZone()
 	if err != nil || refresh.follower.Load() != nil || refresh.follower.Zone() == nil {
@@ -87,8 +88,8 @@ func (s *Session) StoredZone() *federation.Follower {
 	return refresh.follower
 }
 
-// FollowZone returns the follower of the root zone, after its refresh. If that fails and the wallet directory has a copy, it warns
-// and goes on. The error can be ErrNoZone.
+// FollowZone waits for the zone refresh, and returns the root zone's follower. If the refresh fails but the wallet directory has
+// a cached zone, it warns and uses that. The error can be ErrNoZone.
 func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) {
 	refresh, err := s.beginZone()
 	if err != nil {
@@ -111,7 +112,7 @@ func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) 
 	return refresh.follower, nil
 }
 
-// beginZone returns the latest refresh if that still holds, and otherwise starts one.
+// beginZone returns the latest refresh if it is reusable, and otherwise starts a new one.
 func (s *Session) beginZone() (*zoneRefresh, error) {
 	s.zone.mu.Lock()
 	defer s.zone.mu.Unlock()
@@ -128,7 +129,7 @@ func (s *Session) beginZone() (*zoneRefresh, error) {
 	s.Network().Go(func(ctx context.Context) {
 		defer close(refresh.done)
 		waitingHelps := func(err error) (bool, time.Duration) {
-			needed := follower.Zone() == nil && !s.zone.optional.Load() // a stored copy serves at once
+			needed := follower.Zone() == nil && !s.zone.optional.Load() // no retries if a cached zone is available
 			return needed && errors.Is(err, registry.Unavailable), 0
 		}
 		refresh.err = retry.Run(ctx, s.RetryIf(waitingHelps), func() error { return follower.RefreshQuickly(ctx) })
@@ -150,7 +151,7 @@ func (s *Session) newFollower() (*federation.Follower, error) {
 	zones := filepath.Join(string(s.Wallet), "zones")
 	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
 	followed, _ := os.ReadDir(zones)
-	for _, entry := range followed { // a later root of the same zone must not make the wallet forget
+	for _, entry := range followed { // keep using the zone's cache if --zone-root is a later root
 		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
 			c.Dir = d
 		}

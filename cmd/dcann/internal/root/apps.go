@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// addApplications adds the applications' commands to the registry's. registry.go has their names. Unless whole is set, it adds
-// only what s.Args may need.
+// addApplications adds the application commands to root. registry.go lists their names. Unless whole is set, it adds only the
+// commands that s.Args may need.
 func addApplications(s *program.Session, root *cobra.Command, whole bool) {
 	applicationClients.addTo(root, s, whole)
 	addApplicationServers(s, root, whole)
@@ -28,7 +28,7 @@ func addApplications(s *program.Session, root *cobra.Command, whole bool) {
 	}
 }
 
-// applicationClients make the applications' top-level commands that every system has.
+// applicationClients are the constructors of the top-level application commands that exist on every operating system.
 var applicationClients = commands{
 	"wallet":     newWalletGroup,
 	"vault":      holdercmd.NewVaultCommand,

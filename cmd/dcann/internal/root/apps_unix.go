@@ -21,14 +21,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// What the applications give to dcann config and dcann backup show.
+// The applications' hooks for dcann config and dcann backup show.
 var (
 	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.Wallet, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
 	showGateBackup      = gatecmd.ShowBackup
 	showConnectorBackup = connectorcmd.ShowBackup
 )
 
-// addApplicationServers adds the commands that run an application's server, or operate one.
+// addApplicationServers adds the commands that run or administer an application's server.
 func addApplicationServers(s *program.Session, root *cobra.Command, whole bool) {
 	servers := commands{
 		"demo":      newDemoCommand,
@@ -58,8 +58,9 @@ func walletHostCommands(s *program.Session) []*cobra.Command {
 	return []*cobra.Command{webwalletcmd.NewWalletCommand(s), webwalletcmd.NewWalletFilesCommand(s)}
 }
 
-// again runs another command in this process, with this output and without the environment's settings. Its
-// messages are dropped, and its error is returned. It waits long for a proof, since the demo may run on a busy machine.
+// runInProcess runs another dcann command in this process, writing its output to stdout and ignoring the environment's settings.
+// It discards the command's messages, and returns its error. The proof timeout is long, because the demo may run on a busy
+// machine.
 func again(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
 	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
 		Version: s.Version, Env: map[string]string{program.Variable("proof-wait"): "2m"}})

@@ -18,9 +18,10 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// This file takes the place of apps.go and apps_unix.go in the registry's own build.
+// This file replaces apps.go and apps_unix.go in the registry-only build.
 
-// applicationCommands are what this build lacks. TestRegistryBuildListsAllApplicationCommands keeps the list complete.
+// applicationCommands lists the commands that this build lacks. TestRegistryBuildListsAllApplicationCommands keeps the list
+// complete.
 var applicationCommands = []string{
 	"attest", "attestor", "bench customers", "bench members", "coalition", "compare", "connector", "demo", "fetch", "gate", "grant",
 	"link", "offer", "owed", "passport close", "receipts", "request", "shape", "strand edit", "strand move", "token", "vault",
@@ -33,7 +34,8 @@ var (
 	showConnectorBackup = refuseBackup("connector")
 )
 
-// addApplications adds hidden commands that name the whole program. Any help or message that mentions one of them says so too.
+// addApplications adds a hidden stub for each application command, which tells the user to install the whole program. Help texts
+// and messages that mention such a command get the same hint.
 func addApplications(s *program.Session, root *cobra.Command, _ bool) {
 	s.Absent = applicationCommands
 	for _, path := range applicationCommands {
@@ -81,7 +83,7 @@ func refuseBackup(server string) func(context.Context, *program.Session, io.Read
 	}
 }
 
-// noVaults lets dcann strand remove change the passport alone.
+// noVaults is a GrantRevoker that only warns, so that dcann strand remove changes just the passport.
 type noVaults struct{ session *program.Session }
 
 func newVaults() passportcmd.Vaults { return new(noVaults) }

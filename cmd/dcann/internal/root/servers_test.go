@@ -38,7 +38,8 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	}
 }
 
-// The registry's own build names the whole program for each command that it lacks. It must know them all.
+// For each command that it lacks, the registry-only build tells the user to install the whole program. Its list of those commands
+// must be complete.
 func TestRegistryBuildListsAllApplicationCommands(t *testing.T) {
 	t.Parallel()
 	s := &program.Session{}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// The names of the commands in servers_unix.go and apps_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
+// The names of the commands in servers_unix.go and apps_unix.go. TestWindowsBuildListsAllServerCommands keeps them in sync.
 const (
 	serverNames     = "attestor audit backup bench cluster coalition config connector country demo evidence gate policy resolver restore serve systemd-unit witness zone"
 	walletHostNames = "files serve"
@@ -23,11 +23,11 @@ func serverCommands() commands {
 	return all
 }
 
-func addApplicationServers(*program.Session, *cobra.Command, bool) {} // serverNames has them
+func addApplicationServers(*program.Session, *cobra.Command, bool) {} // included in serverNames
 
 func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 
-// absent returns commands that say where they can be had, whatever their arguments are.
+// absent returns stub commands that ignore their arguments, and say on which systems the real commands run.
 func absent(names string) (all []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
 		return errtag.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+

@@ -6,5 +6,5 @@ import (
 	"syscall"
 )
 
-// keepFilesPrivate lets other users read neither a registry's files nor a wallet's.
+// keepFilesPrivate sets the umask, so that other users cannot read the files that a registry or a wallet creates.
 func keepFilesPrivate() { syscall.Umask(0o077) }

@@ -1,5 +1,6 @@
 package root
 
-// On Windows a new file gets the access list of its directory. The default wallet directory is its user's alone.
+// keepFilesPrivate does nothing on Windows, where a new file inherits its directory's access list. Only its user can access the
+// default wallet directory.
 
 func keepFilesPrivate() {}

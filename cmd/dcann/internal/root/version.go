@@ -15,7 +15,7 @@ import (
 // release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
 const release = "0.22.0"
 
-// version is what the packager of a release has set, or empty.
+// version is the version that a packager has set, or empty.
 var version string
 
 // Version returns the version of this binary: what the packager set, or else the module version that

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
+// BackupSettings say where a server's backups are stored. The backup commands write there, not the server itself.
 type BackupSettings struct {
 	Dir        string // a directory, or s3://BUCKET/PREFIX
 	Recipients []string
@@ -44,7 +44,8 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 	Annotate(f, isPathOrURL, "backup-dir")
 }
 
-// ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.
+// ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. path may be
+// empty.
 func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	b.Add(flags)
@@ -60,7 +61,8 @@ func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err 
 	return b, err
 }
 
-// HasOnlyBackupSettings tells the file of a machine that only rehearses from that of a server.
+// HasOnlyBackupSettings reports whether the file at path contains only backup settings, as on a machine that runs test restores
+// but no server.
 func HasOnlyBackupSettings(path string) bool {
 	values, err := readFile(path)
 	for name := range values {
@@ -92,11 +94,12 @@ func (b BackupSettings) ServerOptions() s3.Options {
 	return o
 }
 
-// WillHold begins the warning for a server that is behind its backups.
+// HeldAtStartPrefix starts the warning for a server whose data is older than its backups.
 const WillHold = "the server will be held at its next start: "
 
-// Forecast says whether the backups of a server with this country and data directory will fail. That is an error if the server has
-// made backups, because its timers may have been writing unencrypted files. Otherwise it is a Warning: no timer may exist yet.
+// PredictFailure returns an error if backups will fail for a server with this country and data directory. If the server has made
+// backups before, that is a hard error, because its timers may have been writing unencrypted files. Otherwise it is a Warning,
+// because no timer may exist yet.
 func (b BackupSettings) Forecast(country registry.Country, data string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
@@ -115,7 +118,7 @@ func (b BackupSettings) Forecast(country registry.Country, data string) error {
 	return Warning(fails)
 }
 
-// Check returns what is wrong with the settings and the files that they name. It asks nobody.
+// Check validates the settings and the files that they name. It makes no network requests.
 func (b BackupSettings) Check() error {
 	if _, err := b.ParseRecipients(); err != nil || !s3.IsURL(b.Dir) {
 		return err
@@ -130,7 +133,7 @@ func (b BackupSettings) Check() error {
 	if _, err := s3.NewTransport(b.ServerOptions()); err != nil {
 		return err
 	}
-	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
+	if b.server.CredentialsFile == "" { // the backup job may have AWS_ variables that this process lacks
 		return nil
 	}
 	_, err := s3.Connect(b.ServerOptions())
@@ -152,8 +155,8 @@ func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
 	return all, nil
 }
 
-// ParseRecipients reads public keys of age, one in a line. A text without a key is an error, so that a mistake never gives a
-// plain backup. Only backups.NoRecipient gives no key.
+// ParseRecipients parses age public keys, one per line. Text without a key is an error, so that a mistake never produces an
+// unencrypted backup. Only backups.NoRecipient yields an empty list.
 func ParseRecipients(text string) ([]age.Recipient, error) {
 	if IsNoRecipient(text) {
 		return nil, nil
@@ -170,13 +173,13 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	return recipients, nil
 }
 
-// IsNoRecipient reports whether a recipient is the word that chooses unencrypted backups.
+// IsNoRecipient reports whether text is backups.NoRecipient, which selects unencrypted backups.
 func IsNoRecipient(text string) bool { return strings.EqualFold(input.Trim(text), backups.NoRecipient) }
 
-// IsAgeSecret reports whether a text has a secret key of age, which no message may repeat.
+// IsAgeSecret reports whether text contains an age secret key, which must never appear in a message.
 func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
 
-// TrimLines removes the blanks that pasting leaves around each line.
+// TrimLines removes the whitespace that pasting leaves around each line.
 func TrimLines(text string) *strings.Reader {
 	var trimmed strings.Builder
 	for line := range strings.Lines(text) {

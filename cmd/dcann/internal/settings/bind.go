@@ -22,7 +22,7 @@ func Bind(flags *pflag.FlagSet, settings any, only ...string) {
 	}
 }
 
-// BindField sets a field to its default, and adds its flag. A field without help gets none.
+// BindField sets a field to its default, and adds its flag. A field without a help tag gets no flag.
 func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 	field.ApplyDefault()
 	name, help := field.Name, field.Tag.Get("help")

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Each call to the operator's socket is logged with its outcome, but without its query, which may name a person.
+// Each call to the admin socket is logged with its outcome, but without its query, which may name a person.
 func TestOperatorsCallsAreLogged(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	operator := adminrpc.Client{Server: "attestor", Address: "unix:" + filepath.Join(dir, "s")}

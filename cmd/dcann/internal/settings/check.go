@@ -15,22 +15,22 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// Warning is a finding of dcann config check that does not make the file wrong.
+// Warning is a finding of dcann config check that does not make the file invalid.
 type Warning string
 
 func (w Warning) Error() string { return string(w) }
 
-// Checked is the result of Check.
+// CheckResult is the result of Check.
 type Checked struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
 	Problems []string `json:"problems"`
 	Warnings []string `json:"warnings,omitempty"`
 
-	Settings []Setting `json:"settings,omitempty"` // none if there is a problem, since the reading may have stopped there
+	Settings []Setting `json:"settings,omitempty"` // empty if there are problems, since reading may have stopped early
 }
 
-// Check checks a file for the kind of server that knows most of its settings. Of equal kinds it takes the first.
+// Check validates a configuration file as the kind of server that recognises most of its settings. On a tie, the first kind wins.
 func Check(a *program.Session, kinds []Kind, path string) Checked {
 	result := Checked{File: path}
 	values, err := readFile(path)
@@ -39,7 +39,7 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 		return result
 	}
 
-	// The variables count only if they are those of this file's server, as in its container.
+	// Use the environment only if it belongs to this file's server, as it does inside the server's container.
 	env := map[string]string{program.PassphraseVariable: a.Env[program.PassphraseVariable]}
 	if sameFile(path, a.Env[program.Variable("config")]) {
 		env = a.Env
@@ -48,14 +48,14 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 	var s *Settings
 	best := math.MinInt
 	for _, kind := range kinds {
-		candidate := kind.NewSettings(a.Aside(env)) // the settings of this file must not reach the next file
+		candidate := kind.NewSettings(a.Aside(env)) // keep this file's settings from affecting the next file
 		if fit := fitOf(kind, candidate.Flags, values); fit > best {
 			best = fit
 			s = candidate
 		}
 	}
 	result.Server = s.kind.Name
-	_ = s.Flags.Set("config", path) // any text is valid
+	_ = s.Flags.Set("config", path) // cannot fail for a string flag
 
 	for _, err := range s.problems() {
 		if warning, ok := err.(Warning); ok {
@@ -70,8 +70,8 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 	return result
 }
 
-// problems reads the settings and the files that they name, and returns all that is wrong. It may include nil. It writes
-// nothing, and asks nobody.
+// problems reads the settings and the files that they name, and returns every problem found. The result may contain nils. It
+// writes nothing, and makes no network requests.
 func (s *Settings) problems() []error {
 	if err := s.read(); err != nil {
 		return []error{err}
@@ -106,9 +106,9 @@ func sameFile(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then Kind.Needs.
-// The last is whether it has a setting under the usual name, with the short variable: a file with "http" is rather a
-// node's than a resolver's.
+// fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises,
+// and the next is Kind.IdentifyingSettings. Settings that have the short environment variable break ties, so that a file with
+// "http" matches a node rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {
@@ -139,8 +139,8 @@ func readFile(path string) (map[string]fileValue, error) {
 	return readConfig(f, path)
 }
 
-// checkCertificate checks the files of --tls-cert and --tls-key, if there are any. A server starts with a certificate
-// that has expired, but no client accepts it.
+// checkCertificate checks the --tls-cert and --tls-key files, if set. It also checks the validity period: a server starts with an
+// expired certificate, but no client accepts it.
 func checkCertificate(cert, key string, now time.Time) error {
 	if cert == "" {
 		return nil

@@ -14,18 +14,20 @@ import (
 
 // This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
-// SignsAs sets Settings.Marker. identity is the server's organisation, or else its public key.
+// SetIdentity sets Settings.Marker, the marker file which shows that the server has run before. identity is the server's
+// organisation or, if it has none, its public key.
 func (s *Settings) SignsAs(identity, keyFile string) {
 	s.Marker = server.NewMarker(s.kind.Name, identity, keyFile, s.Session.Env)
 }
 
-// SignOfPast says why a server with an empty store is not new, or returns "". Backups that cannot be listed are no sign.
+// PriorRunEvidence describes any evidence that a server with an empty store has run before, or returns "". Backups that cannot be
+// listed are not evidence.
 func (s *Settings) SignOfPast(ctx context.Context) string {
 	sign, _ := s.signOfPast(ctx, s.Backups.Dir)
 	return sign
 }
 
-// signOfPast also returns how to remove the sign.
+// priorRunEvidence is like PriorRunEvidence, but also returns advice on how to remove the evidence.
 func (s *Settings) signOfPast(ctx context.Context, backupDir string) (sign, remedy string) {
 	var signs, remedies []string
 	if paths := s.Marker.Existing(); len(paths) > 0 {
@@ -41,12 +43,13 @@ func (s *Settings) signOfPast(ctx context.Context, backupDir string) (sign, reme
 	return strings.Join(signs, ", and "), strings.Join(remedies, ", and ")
 }
 
-// BackupEnv is for a look at the server's backups.
+// BackupEnv returns a backups.Env for inspecting the server's backups. It prints no messages.
 func (s *Settings) BackupEnv() backups.Env {
 	return backups.Env{Now: s.Session.Now, Say: func(string, ...any) {}, Bucket: s.Backups.ServerOptions()}
 }
 
-// CheckFirstStart returns a usage error if a server whose store is empty has had a past. The runtime checks Kind.Store itself.
+// CheckFirstStart returns a usage error if a server with an empty store has run before. Serve calls it automatically if
+// Kind.StorePattern is set.
 func (s *Settings) CheckFirstStart(ctx context.Context) error {
 	return s.checkFirstStart(ctx, s.Backups.Dir)
 }
@@ -71,7 +74,7 @@ func (s *Settings) checkFirstStart(ctx context.Context, backupDir string) error 
 		s.kind.Name, sign, restore, remedy)
 }
 
-// lacksStore reports whether the server keeps its store in the data directory, and it is not there.
+// lacksStore reports whether the server's store belongs in the data directory, but is missing.
 func (s *Settings) lacksStore() bool {
 	if elsewhere := s.Flags.Lookup("store"); s.kind.Store == "" || elsewhere != nil && elsewhere.Value.String() != "" {
 		return false
@@ -86,7 +89,7 @@ func (s *Settings) lacksStore() bool {
 	return err == nil || os.IsNotExist(err)
 }
 
-// forecastFirstStart returns the refusal that the next start would meet, as far as it can tell without asking a bucket.
+// forecastFirstStart returns a Warning if the next start would fail CheckFirstStart. It does not query an S3 bucket.
 func (s *Settings) forecastFirstStart() error {
 	backupDir := s.Backups.Dir
 	if s3.IsURL(backupDir) {

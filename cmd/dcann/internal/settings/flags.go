@@ -27,10 +27,11 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 }
 
-// SetDefaultLog gives libraries their logger. Only a TestMain replaces it, so that servers can share a process.
+// SetDefaultLog sets the default logger, which libraries use. Only a TestMain replaces it, so that several servers can share a
+// process.
 var SetDefaultLog = slog.SetDefault
 
-// logHandler returns the function that formats the log with the level and format that the flags name.
+// logHandler returns a constructor for the slog handler that --log-level and --log-format select.
 func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
@@ -69,7 +70,7 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-// AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.
+// AddPassphrase adds --passphrase-file as a setting, for a server that has a key. It overrides the shared flag of that name.
 func AddPassphrase(f *pflag.FlagSet) {
 	f.String("passphrase-file", "", program.PassphraseUsage)
 	Annotate(f, IsPath, "passphrase-file")
@@ -77,7 +78,7 @@ func AddPassphrase(f *pflag.FlagSet) {
 
 const aliasAnnotation = "dcann_alias_of"
 
-// Alias gives a setting a second name, for the command line and for files. The second name has no variable.
+// AddAlias gives a setting a second name, for the command line and for files. The alias has no environment variable.
 func Alias(flags *pflag.FlagSet, alias, name string) {
 	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "alias of --"+name)
 	program.SetVariables(f)

@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Follow is the setting follow of a resolver or a gate.
+// Follow is the "follow" setting of a resolver or a gate: the countries whose logs it follows.
 type Follow struct{ codes []string }
 
-// Add defines the flag. program.Set checks its values.
+// Add defines the --follow flag. program.Set validates its values.
 func (s *Follow) Add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.codes, "follow", nil,
 		"`countries` whose logs to follow, such as de,fr, or all: changes apply within seconds, and unchanged records stay cached for a day")

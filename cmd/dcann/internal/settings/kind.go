@@ -14,75 +14,81 @@ import (
 	"github.com/dcann/dcann/internal/server"
 )
 
-// Kind is a kind of server.
+// Kind describes a kind of server, such as a node or a gate: its names, its defaults, and which common features it uses.
 type Kind struct {
-	Name  string // in messages, in the names of its variables, and for dcann config check --server
-	Title string // the description of its unit; default: "DCANN, " and Name
+	Name  string // used in messages, environment variables and dcann config check --server
+	Title string // the systemd unit's description; default: "DCANN, " + Name
 	Words string // the command that runs it, without "dcann"; default: Name
 
-	// One of these is set.
+	// Exactly one of these constructors is set.
 	New           func() Role
 	NewStandalone func() Standalone
 
-	// Organisation is the name of the setting with the organisation's identifier. It is empty for other servers.
+	// OrgSetting is the name of the setting that holds the organisation's identifier. It is empty if no organisation runs the
+	// server.
 	Organisation string
 
-	HTTP   string        // the default address; if it is empty, the server need not listen
-	Listen bool          // the setting is called listen, and http is its alias; otherwise it is the other way round
+	HTTP   string        // the default listen address; if empty, listening is optional
+	Listen bool          // the setting is "listen" with the alias "http", not the reverse
 	Grace  time.Duration // the default of --shutdown-grace
-	Quiet  bool          // only logs and followers call, so it takes few connections
+	Quiet  bool          // not public: only logs and followers connect
 
 	Ballast      int  // see server.Process
 	WaitsForDisk bool // see server.Process
 
-	// Needs are settings of which each of its files has one. They tell it from a kind with the same settings.
+	// IdentifyingSettings distinguishes this kind from others with the same settings: each of its files has at least one of them.
 	Needs []string
 
-	// Short reports whether DCANN_SETTING sets a setting, as DCANN_NAME_SETTING does. If it is nil, all do. A setting
-	// that a released server gains must not have the short variable: that may be set for another server.
+	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If it is nil,
+	// all settings can. A setting that is added to a released server must not get the short variable, which may already be set
+	// for another server.
 	Short func(setting string) bool
 
-	LogAsOutput bool          // --output is the default of --log-format
-	Watchdog    time.Duration // if set, its unit waits for its start, and restarts it after so long without a sign of life
-	Secrets     bool          // its unit reads variables from a file beside the configuration
-	Backups     bool          // it has the settings of backups
+	LogAsOutput bool          // --log-format defaults to --output
+	Watchdog    time.Duration // if set, systemd awaits startup, and restarts after this long without a heartbeat
+	Secrets     bool          // the unit reads variables from a file beside the configuration
+	Backups     bool          // the server has the backup settings
 
-	// Store is the pattern of the name of what the server must not lose in its data directory. It is empty if that has only caches.
+	// StorePattern is a glob for the file or directory, in the data directory, that the server must not lose. It is empty if the
+	// data directory holds only caches.
 	Store string
-	// AcceptsLoss is set if the role looks for a lost store itself, with Settings.SignOfPast, and has the flag --accept-loss.
+	// HasAcceptLossFlag is set if the role has the flag --accept-loss, and detects a lost store itself with
+	// Settings.PriorRunEvidence.
 	AcceptsLoss bool
 }
 
-// Reader reads the settings that are a server's own. Its methods are called in their order.
+// Reader reads the settings that are specific to one kind of server. Its methods are called in the order listed.
 type Reader interface {
-	// Add adds its flags to Settings.Flags.
+	// Add adds the server's own flags to Settings.Flags.
 	Add(*Settings)
-	// Check checks its settings. It opens no file.
+	// Check validates the settings without opening any file.
 	Check(*Settings) error
-	// Load reads the files that its settings name. It writes nothing, and asks nobody.
+	// Load reads the files that the settings name. It writes nothing, and makes no network requests.
 	Load(*Settings) error
 }
 
-// Role is the part of a server.HTTP that is its own.
+// Role is the server-specific part of a server that runs on the shared server.HTTP runtime.
 type Role interface {
 	Reader
-	// Open opens its data. The directory is locked, and the listener is bound. The context ends when the server stops.
+	// Open opens the server's data. The data directory is already locked, and the listener is bound. The context ends when the
+	// server stops.
 	Open(context.Context, *Env) (*server.Parts, error)
 }
 
-// Standalone is a server with its own listeners, as a node is. It adds all its flags itself, and its Check fills the Settings.
+// Standalone is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method fills
+// in the Settings.
 type Standalone interface {
 	Reader
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
 
-// Env is what a Role gets when it is opened.
+// Env is the argument of Role.Open: the server's settings and its HTTP runtime.
 type Env struct {
 	*Settings
 	*server.HTTP
 }
 
-// SettingsHelp ends the help of the command that runs the server.
+// SettingsHelp returns the closing paragraph of the server command's help.
 func (s *Settings) SettingsHelp() string {
 	variables := s.variable("*")
 	if s.kind.Short == nil || s.kind.Short("data") {
@@ -93,7 +99,7 @@ func (s *Settings) SettingsHelp() string {
 		"gracefully; a second signal, at least a second later, stops it immediately."
 }
 
-// Serve completes the settings, and runs the server until ctx ends.
+// Serve reads the remaining settings from the environment and the file, and runs the server until ctx ends.
 func (s *Settings) Serve(ctx context.Context, args []string) error {
 	a := s.Session
 	lines := server.NewLogQueue(a.Stderr)
@@ -101,7 +107,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	a.AtEnd = lines.End
 	s.Args = args
 	if err := s.read(); err != nil {
-		a.LogsJSON = false // a mistake in the settings is text, as in dcann config check
+		a.LogsJSON = false // print errors in the settings as text, like dcann config check
 		return err
 	}
 	format, err := s.Common.logHandler()
@@ -123,11 +129,12 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 		lines.End()
 		os.Exit(program.ExitUnavailable)
 	}
-	SetDefaultLog(p.Log) // some libraries use it, and would block on stderr
+	SetDefaultLog(p.Log) // libraries that use the default logger would block on stderr
 	return program.ConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 
-// checkReadyFile refuses a path that has another kind of file. The root has not seen a setting from a file or a variable.
+// checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command cannot check a path that
+// comes from the configuration file or the environment.
 func (s *Settings) checkReadyFile() error {
 	if err := program.ReadyFile.Check(s.ReadyFile); err != nil {
 		return errtag.Usagef("--ready-file: %w", err)
@@ -135,7 +142,7 @@ func (s *Settings) checkReadyFile() error {
 	return nil
 }
 
-// open opens the server. It first does what can fail before anything is written.
+// open opens the server. The checks that may fail run first, before anything is written.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
 	s.Session.Keyring().SetUnattended()
 	if err := s.Role.Load(s); err != nil {
@@ -168,10 +175,10 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	})
 }
 
-// Unit describes the unit of a server with this file. The path is absolute.
+// Unit returns the systemd unit for a server with this configuration file, whose path must be absolute.
 func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 	s := k.NewSettings(a)
-	_ = s.Flags.Set("config", file) // any text is valid
+	_ = s.Flags.Set("config", file) // cannot fail for a string flag
 	if err := s.read(); err != nil {
 		return Unit{}, err
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/server"
 )
 
-// A server must start over the ready file that it left at a crash, whichever members that has.
+// After a crash, a server must be able to overwrite its old ready file, whichever JSON members the file has.
 func TestStartClearsAReadyFileWithAllMembers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ready")
 	var ready server.Addresses

@@ -5,13 +5,14 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// Operator calls a running server at its operator's socket.
+// AdminClient calls a running server through its admin socket.
 type Operator struct {
 	adminrpc.Client
-	Backups BackupSettings // of the server
+	Backups BackupSettings // the server's backup settings
 }
 
-// Operator completes the settings, and returns a caller of the running server. The error is a usage error.
+// AdminClient reads the remaining settings, and returns a client for the running server's admin socket. The error is a usage
+// error.
 func (s *Settings) Operator() (*Operator, error) {
 	if err := s.Configure(); err != nil {
 		return nil, err

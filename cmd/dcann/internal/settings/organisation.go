@@ -17,14 +17,14 @@ import (
 
 const socketFile = "admin.sock"
 
-// Organisation has the settings that only the server of an organisation has.
+// Organisation holds the settings that are specific to servers run by an organisation.
 type Organisation struct {
-	Setting          string // Kind.Organisation
+	Setting          string // Kind.OrgSetting
 	Contact, Monitor string
 	Registries       RegistrySettings
-	Signer           grant.Signer // valid once the files are read; it has a key id if the setting names one
+	Signer           grant.Signer // set once the files are read; has a key ID only if sign-key names one
 
-	// KeyFile has the key that is in the file of sign-key now, for a server that reloads it.
+	// KeyFile tracks the current contents of the sign-key file, for a server that reloads its key.
 	KeyFile *pemfile.Watched[jws.PrivateKey]
 
 	id, signKey, admin string
@@ -45,7 +45,7 @@ func (o *Organisation) add(s *Settings) {
 	Annotate(f, IsKey, "sign-key")
 }
 
-// check opens no file. The error is a usage error.
+// check validates the settings without opening any file. The error is a usage error.
 func (o *Organisation) check(s *Settings) error {
 	if err := s.Require(s.kind.Organisation, "sign-key"); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (o *Organisation) check(s *Settings) error {
 // Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
 func (s *Settings) Organisation() registry.ID { return registry.ID(s.Org.id) }
 
-// key splits the setting sign-key. The id is empty unless it names one.
+// key splits the sign-key setting, [ID=]FILE. id is empty if the setting has none.
 func (o *Organisation) key() (id, file string) {
 	if id, file, named := strings.Cut(o.signKey, "="); named {
 		return id, file
@@ -77,7 +77,7 @@ func (o *Organisation) key() (id, file string) {
 	return "", o.signKey
 }
 
-// loadOrganisation reads the key and the trusted registries. It returns an error or nil for each.
+// loadOrganisation reads the signing key and the trusted registries. It returns one error, possibly nil, for each of the two.
 func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
 	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id}
@@ -91,7 +91,7 @@ func (s *Settings) loadOrganisation() []error {
 	return []error{err, s.Org.Registries.load(s.Session)}
 }
 
-// SocketPath returns the path of the operator's socket, or "" if there is none.
+// SocketPath returns the path of the admin socket, or "" if there is none.
 func (s *Settings) SocketPath() string {
 	switch {
 	case s.kind.Organisation == "" || s.Org.admin == httpservice.AdminOff:
@@ -102,7 +102,7 @@ func (s *Settings) SocketPath() string {
 	return strings.TrimPrefix(s.Org.admin, "unix:")
 }
 
-// checkSocket returns a usage error if there can be no such socket.
+// checkSocket returns a usage error if the "admin" setting is malformed, or the socket's path is too long.
 func (s *Settings) checkSocket() error {
 	admin := s.Org.admin
 	path, unix := strings.CutPrefix(admin, "unix:")

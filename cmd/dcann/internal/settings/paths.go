@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH, and IsKey
-// one whose value is [ID=]PATH.
+// Flag annotations, for Annotate. IsPath means that the value is a path, IsSocket that it may be unix:PATH, and IsKey that it is
+// [ID=]PATH.
 const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
@@ -25,7 +25,7 @@ const (
 	isPathOrURL = "dcann_path_or_url"
 )
 
-// Annotate sets the annotation as on the flags with these names.
+// Annotate adds an annotation, such as IsPath, to the named flags.
 func Annotate(flags *pflag.FlagSet, as string, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, as, nil); err != nil {
@@ -34,7 +34,7 @@ func Annotate(flags *pflag.FlagSet, as string, names ...string) {
 	}
 }
 
-// setFrom sets a flag to a value from a file in dir. Relative paths start at dir.
+// setFrom sets a flag to a value from a configuration file in dir, against which relative paths are resolved.
 func setFrom(f *pflag.Flag, dir, value string) error {
 	if err := checkPaths(f, dir, value); err != nil {
 		return err
@@ -42,7 +42,7 @@ func setFrom(f *pflag.Flag, dir, value string) error {
 	return program.Set(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
 }
 
-// mapPaths returns a flag's value with each path in it replaced.
+// mapPaths applies replace to each path in a flag's value, and returns the result.
 func mapPaths(f *pflag.Flag, value string, replace func(path string) string) string {
 	if _, ok := f.Annotations[IsPath]; ok {
 		return replace(value)
@@ -60,13 +60,13 @@ func mapPaths(f *pflag.Flag, value string, replace func(path string) string) str
 	}
 
 	if f.Name == "zone" { // URLs and directories
-		places := strings.Split(value, ",")
-		for i, place := range places {
-			if !strings.Contains(place, "://") {
-				places[i] = replace(place)
+		sources := strings.Split(value, ",")
+		for i, source := range sources {
+			if !strings.Contains(source, "://") {
+				sources[i] = replace(source)
 			}
 		}
-		return strings.Join(places, ",")
+		return strings.Join(sources, ",")
 	}
 
 	socket, ok := strings.CutPrefix(value, "unix:")
@@ -86,10 +86,10 @@ func pathFrom(dir, path string) string {
 // unexpanded matches a path up to the end of its first element that a shell would expand.
 var unexpanded = regexp.MustCompile(`^(?:~|(?:.*?/)??\$[A-Za-z_]|.*?\$\{\w+\})[^/]*`)
 
-// checkPaths refuses a path with ~ or a variable, which would give the server a new, empty directory of that name.
-// Expanding it would not be safe either: a service and its operator have different homes.
+// checkPaths rejects a path that contains ~ or a shell variable, because the server would create a new, empty directory with that
+// literal name. Expanding it would not be safe either: a service and its operator have different home directories.
 //
-// A name that exists literally is accepted, because earlier releases have stored data under such names.
+// A path that exists literally is accepted, because earlier releases have stored data under such names.
 func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 	mapPaths(f, value, func(path string) string {
 		start := unexpanded.FindString(path)
@@ -97,7 +97,7 @@ func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 			return path
 		}
 
-		literal := start // the server may have yet to create the file, such as its socket
+		literal := start // the rest of the path, such as a socket, may not exist yet
 		if f.Name == "data" {
 			literal = path
 		}

@@ -17,12 +17,12 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// defaultNode is asked if neither --registry nor the trust file has an address. It is the default of the clients too.
+// defaultNode is queried if neither --registry nor the trust file gives an address. The client commands have the same default.
 const defaultNode = "http://127.0.0.1:7400"
 
 const caUsage = "PEM `file` of CA certificates for outgoing connections (default: the system CAs)"
 
-// RegistrySettings say which registries the server of an organisation believes.
+// RegistrySettings say which registries an organisation's server trusts.
 type RegistrySettings struct {
 	trust, ca        string
 	proxyAll, byName bool
@@ -52,7 +52,7 @@ func (s *RegistrySettings) add(f *pflag.FlagSet) {
 	Annotate(f, IsPath, "trust", "ca", "zone-root")
 }
 
-// load reads the trust file and the root of the zone. It asks nobody.
+// load reads the trust file and the zone's root file. It makes no network requests.
 func (s *RegistrySettings) load(a *program.Session) (err error) {
 	a.CA = cmp.Or(s.ca, a.CA)
 	a.ProxyAll = s.proxyAll || a.ProxyAll
@@ -64,8 +64,8 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 	return err
 }
 
-// LoadTrust reads a server's trust file, the root of its zone, or both. With a trust file alone, the zone has no Root, and nodes
-// names the nodes to ask.
+// LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
+// and nodes selects the nodes to query.
 func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
 	nodes trustfile.Nodes) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)
@@ -95,7 +95,7 @@ func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 	return s.nodes
 }
 
-// LoadZone is ZoneFlags.Config, and also checks that the root can be used.
+// LoadZone calls ZoneFlags.Config, and also checks that the zone's root file is usable.
 func LoadZone(a *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
 	config, err := flags.Config(a)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// ReplaceSetting returns the text of a settings file with lines in place of the named setting. The other lines stay, and so do
-// comment lines inside the setting. The result has the file's line ends, and UTF-16 becomes UTF-8. path is for errors.
+// ReplaceSetting returns the settings file saved, with the named setting replaced by lines. It keeps all other lines, comment
+// lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. path is used only in errors.
 func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
 	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
 	if err != nil {

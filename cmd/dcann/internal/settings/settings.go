@@ -14,34 +14,35 @@ import (
 	"github.com/dcann/dcann/internal/settingtag"
 )
 
-// Settings are the flags of a server: the common ones and its role's.
+// Settings holds a server's settings: the common ones and those of its role.
 type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet
-	Args    []string // of the command line
+	Args    []string // positional command-line arguments
 	Role    Reader   // a Role or a Standalone
 
-	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
+	// Service holds the data directory and the public address. Role.Check may clear Service.HTTP, so that the server does not
+	// listen.
 	Service httpservice.Config
 
 	Common  Flags
-	Backups BackupSettings // zero without Kind.Backups
-	Org     Organisation   // zero without Kind.Organisation
+	Backups BackupSettings // zero unless Kind.HasBackups
+	Org     Organisation   // zero unless Kind.OrgSetting is set
 
 	ReadyFile string        `setting:"path" help:"file that receives the server's addresses as JSON after startup"`
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
-	Marker   server.Marker // see SignsAs
-	Unit     Unit          // what its unit needs beyond the common settings, such as directories to write to; Check sets it
+	Marker   server.Marker // see SetIdentity
+	Unit     Unit          // extra needs of the systemd unit, such as writable directories; set by Check
 	Warnings []string      // for dcann config check, about settings that are valid but unsafe
-	// Forecast returns what the next start would refuse, or a Warning of it. Only dcann config check calls it.
+	// Forecast returns the errors, or Warnings, that it expects at the next start. Only dcann config check calls it.
 	Forecast func(*Settings) []error
 
 	kind Kind
 }
 
-// NewSettings returns the flags of a server, with their defaults.
+// NewSettings returns the settings for this kind of server, with their flags defined and set to the defaults.
 func (k Kind) NewSettings(a *program.Session) *Settings {
 	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), kind: k}
 	if k.NewStandalone != nil {
@@ -94,18 +95,19 @@ func (k Kind) addressNames() (name, alias string) {
 	return "http", "listen"
 }
 
-// variable returns the server's own variable for a setting.
+// variable returns the server-specific environment variable for a setting, DCANN_<NAME>_<SETTING>.
 func (s *Settings) variable(name string) string {
 	return program.Variable(s.kind.Name + "-" + name)
 }
 
-// OnlyShared is a Kind.Short for a server that reads only the short variables that clients read too.
+// IsClientSetting reports whether client commands also read a setting. As a Kind.HasShortEnvName, it limits a server's short
+// variables to those.
 func OnlyShared(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
 }
 
-// Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
-// server has with the same environment and file.
+// ShareFlags adds the named server flags to c, a subcommand of the server's command. After Configure, the result holds the values
+// that the server would have with the same environment and file.
 func (k Kind) Share(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
@@ -114,10 +116,11 @@ func (k Kind) Share(a *program.Session, c program.Command, names ...string) *Set
 	return s
 }
 
-// Configure completes the settings from the environment and the file. The error is a usage error.
+// Configure reads the remaining settings from the environment and the file. The error is a usage error.
 func (s *Settings) Configure() error { return Configure(s.Session, s.Flags) }
 
-// AddNetwork makes the shared flags --ca and --proxy-… settings of the server. An organisation's has them anyway.
+// AddNetwork adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
+// already has them.
 func (s *Settings) AddNetwork() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
 	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
@@ -135,7 +138,7 @@ func (s *Settings) Require(names ...string) error {
 	return nil
 }
 
-// read completes the settings and checks them. It opens no file that they name. The error is a usage error.
+// read calls Configure, and validates the settings. It does not open the files that they name. The error is a usage error.
 func (s *Settings) read() (err error) {
 	k := s.kind
 	if format := s.Flags.Lookup("log-format"); k.LogAsOutput && !format.Changed && s.Session.Output == "json" {
@@ -170,7 +173,7 @@ func (s *Settings) read() (err error) {
 	return program.ConfigError(httpservice.CheckAddresses(s.addresses()...))
 }
 
-// IsAddress marks a setting of a Role whose value is a further address to listen at.
+// IsAddress is the annotation for a Role's setting whose value is an additional listen address.
 const IsAddress = "dcann_address"
 
 // addresses returns the settings that say where the server listens.

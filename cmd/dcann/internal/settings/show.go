@@ -9,14 +9,15 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Setting is the value that a server would use. It has no secret.
+// Setting is the effective value of one server setting, with secrets redacted.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 	From  string `json:"from"` // "file", "default", or the name of a variable
 }
 
-// inForce lists the settings that have a value, once Configure has read env and the file with these values.
+// inForce lists the non-empty settings and their sources, after Configure has run. env and values are the environment and the
+// file contents that it read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []Setting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {
@@ -47,12 +48,12 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]file
 	return all
 }
 
-// shownValue returns the value of a setting without its secrets. Of a Tree it returns only the names.
+// shownValue returns a setting's value with secrets redacted. For a Tree, it shows only the names.
 func shownValue(f *pflag.Flag) string {
 	var items []string
 	switch value := f.Value.(type) {
 	case *Tree:
-		entries, _ := value.Entries() // the check has passed
+		entries, _ := value.Entries() // already validated
 		for _, e := range entries {
 			items = append(items, e.Name+": "+hidden)
 		}
@@ -68,7 +69,8 @@ func shownValue(f *pflag.Flag) string {
 
 const hidden = "(hidden)"
 
-// withoutSecrets hides the credentials and the query of a URL with any scheme, and a connection string with a password.
+// withoutSecrets redacts the credentials and the query of a URL with any scheme, and the whole of a connection string that
+// contains a password.
 func withoutSecrets(value string) string {
 	scheme, rest, isURL := strings.Cut(value, "://")
 	if !isURL || strings.Contains(scheme, "=") {
@@ -79,7 +81,7 @@ func withoutSecrets(value string) string {
 	}
 
 	rest, query, hasQuery := strings.Cut(rest, "?")
-	if strings.Contains(query, "@") { // either sign may be part of a password
+	if strings.Contains(query, "@") { // the ? or the @ may be part of a password
 		return scheme + "://" + hidden
 	}
 	if at := strings.LastIndex(rest, "@"); at >= 0 {

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Size is the value of a flag that takes a number of bytes, such as 512MiB.
+// Size is a pflag.Value for a number of bytes, such as 512MiB.
 type Size[T int64 | uint64] struct{ Bytes *T }
 
 // Set implements pflag.Value.
@@ -25,7 +25,7 @@ func (s Size[T]) String() string {
 	}
 	n := *s.Bytes
 	unit := "B"
-	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // nothing is rounded: the text may be read again
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // no rounding, because the text may be parsed again
 		if n%1024 != 0 {
 			break
 		}

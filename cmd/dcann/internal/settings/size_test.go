@@ -27,7 +27,7 @@ func TestSizes(t *testing.T) {
 		}
 	}
 
-	// Malformed, negative and overflowing sizes are refused, and leave the old value, 7.
+	// Malformed, negative and overflowing sizes are rejected, and leave the old value, 7.
 	for _, text := range []string{"", "-5", "1XB", "1,5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
 		n := int64(7)
 		if err := (Size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {

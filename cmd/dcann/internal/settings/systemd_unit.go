@@ -16,18 +16,18 @@ import (
 type Unit struct {
 	Needs
 	Name, Description string
-	Arguments         string // of the program, quoted for a unit
+	Arguments         string // the program's arguments, quoted for a unit file
 
-	// Watchdog is set for a server that reports to systemd: how long it may go without a sign of life.
+	// Watchdog, if set, is the longest time that the server may go without sending systemd a heartbeat.
 	Watchdog  time.Duration
-	Grace     time.Duration // how long it may go on serving at a stop: shutdown-delay and shutdown-grace
-	Waits     bool          // it reports its start only when other servers answer
-	Founds    bool          // it notes outside its data directory that its registry was founded
-	Remembers bool          // it notes outside its data directory that it has run
-	Secrets   string        // a file with variables, or ""
+	Grace     time.Duration // shutdown-delay plus shutdown-grace
+	Waits     bool          // startup completes only once other servers respond
+	Founds    bool          // records, outside its data directory, that its registry was bootstrapped
+	Remembers bool          // keeps a marker file, outside its data directory, to show that it has run
+	Secrets   string        // an EnvironmentFile, or ""
 }
 
-// Write writes a unit that runs this program. Without a User, it has a user of its own.
+// Write writes a systemd unit that runs this executable. If User is empty, the server gets a dedicated user.
 func (u Unit) Write(w io.Writer) error {
 	if u.User == "" {
 		u.User = u.defaultUser()
@@ -54,11 +54,11 @@ func (u Unit) write(w io.Writer, program string) error {
 	return unitFile.Execute(w, values)
 }
 
-// unitFile limits a server to what it needs: it can write only to its own directories and a private /tmp, and use only
-// IP and Unix sockets.
+// unitFile limits a server to what it needs: it can write only to its own directories and a private /tmp, and use only IP and
+// Unix sockets.
 //
-// time-sync.target waits for nothing unless a service that waits for the clock is enabled (systemd.special(7)). The
-// unit does not want one itself: that would keep the server from starting on a machine with another time client.
+// time-sync.target has no effect unless a service that waits for clock synchronisation is enabled (systemd.special(7)). The unit
+// does not pull in such a service, because that would keep the server from starting on a machine with a different time client.
 var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit.Name}}.service: {{.Unit.Description}}. Before its first start:
 #   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
 {{range .Setup}}#   {{.}}
@@ -154,8 +154,8 @@ func unitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
-// CommandQuote quotes the arguments of a command line in a unit file, where $ is special too. In the path of the
-// program it is not.
+// QuoteUnitArgs quotes command-line arguments for a unit file. It also escapes $, which is special in arguments but not in the
+// program's path.
 func CommandQuote(arguments ...string) string {
 	var words []string
 	for _, argument := range arguments {

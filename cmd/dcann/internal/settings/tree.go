@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Tree is a setting whose value is a YAML mapping, in a file or as the text of a flag or a variable. It may hold
-// secrets, so no message shows it.
+// Tree is a setting whose value is a YAML mapping, given in a file, a flag or an environment variable. It may contain secrets, so
+// it must never appear in a message.
 type Tree struct {
 	text string
 	node *yaml.Node
-	dir  string // where relative paths start
+	dir  string // base directory for relative paths
 }
 
 // Set implements pflag.Value. It never fails, since pflag would print the text.
@@ -28,14 +28,14 @@ func (*Tree) String() string { return "" }
 // Type implements pflag.Value.
 func (*Tree) Type() string { return "YAML" }
 
-// Entry is a name in a Tree, and its value.
+// Entry is one name and its value in a Tree.
 type Entry struct {
 	Tree
 	Name string
 	Line int
 }
 
-// Entries returns the names of the mapping in their order. A setting that is absent or empty has none.
+// Entries returns the mapping's entries in order. An absent or empty setting has none.
 func (t *Tree) Entries() (all []Entry, _ error) {
 	node := t.node
 	if node == nil {
@@ -67,7 +67,7 @@ func (t *Tree) Entries() (all []Entry, _ error) {
 	return all, nil
 }
 
-// Values returns the entry's value, or each value of its list.
+// Values returns the entry's scalar value, or the items of its list.
 func (e Entry) Values() (values []string, _ error) {
 	switch n := e.node; {
 	case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
@@ -80,7 +80,7 @@ func (e Entry) Values() (values []string, _ error) {
 	return nil, fmt.Errorf("%.40s: expected a value or a list of values (line %d)", e.Name, e.Line)
 }
 
-// Apply sets those flags that have no value yet from the mapping. A hidden flag is no setting.
+// Apply sets the flags that have no value yet from the mapping. Hidden flags are treated as unknown settings.
 func (t *Tree) Apply(flags *pflag.FlagSet) error {
 	entries, err := t.Entries()
 	for _, e := range entries {

@@ -12,17 +12,17 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Needs says what a server needs of its machine. All paths are absolute.
+// Needs lists the user, paths and addresses that a server needs on its machine. All paths are absolute.
 type Needs struct {
 	User      string
-	Data      string   // the directory that is the server's alone
-	Writes    []string // other directories that it writes to, and that others may use too
-	Reads     []string // the files that its command line and its configuration name
-	Backups   string   // its backup-dir, which it lists at its start to notice a rollback
-	Addresses []string // that it listens on
+	Data      string   // the data directory, which only this server uses
+	Writes    []string // other writable directories, which may be shared
+	Reads     []string // the files named by its command line and configuration
+	Backups   string   // backup-dir, listed at startup to detect a rollback
+	Addresses []string // listen addresses
 }
 
-// values returns the values of unitFile that depend on the machine.
+// values returns the machine-dependent values for the unitFile template.
 func (n Needs) values() map[string]any {
 	values := map[string]any{"User": n.User, "Usage": program.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
 	if privileged(n.Addresses) {
@@ -61,8 +61,8 @@ func (n Needs) values() map[string]any {
 	return values
 }
 
-// Reads returns the files and directories that the settings name, but for those that the server writes. They are
-// absolute if the configuration file was named by an absolute path.
+// InputPaths returns the files and directories that the settings name, except those that the server writes. They are absolute if
+// the configuration file was named by an absolute path.
 func Reads(flags *pflag.FlagSet) (paths []string) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		_, isPath := f.Annotations[IsPath]
@@ -81,7 +81,7 @@ func Reads(flags *pflag.FlagSet) (paths []string) {
 	return paths
 }
 
-// setUp says how to prepare a directory. Only the data directory changes its owner, if it exists.
+// setUp returns the instruction for creating dir. Among existing directories, only the data directory gets a new owner.
 func (n Needs) setUp(dir string) string {
 	word := text.ShellWord(dir)
 	switch {
@@ -94,14 +94,15 @@ func (n Needs) setUp(dir string) string {
 	return fmt.Sprintf("test -d %s || install -d -o %s -m 0755 %[1]s   # %[2]s must be able to write there", word, n.User)
 }
 
-// isShared reports whether a directory is one of the system's, which no service may own.
+// isShared reports whether dir is a standard system directory, which no service may own.
 func isShared(dir string) bool {
 	return slices.Contains(strings.Fields(`/ /boot /dev /dev/shm /etc /home /media /mnt /opt /root /run /run/lock /run/shm
 		/run/systemd /run/user /srv /tmp /usr /usr/local /var /var/cache /var/lib /var/local /var/lock /var/log /var/opt /var/run
 		/var/spool /var/tmp`), strings.Replace(dir, "/var/run/", "/run/", 1))
 }
 
-// belowRun returns the name of a directory for RuntimeDirectory. /run is empty after each boot, so systemd must make it.
+// belowRun returns the RuntimeDirectory name for dir, if dir is under /run. /run is empty after each boot, so systemd must create
+// the directory.
 func belowRun(dir string) (string, bool) {
 	return strings.CutPrefix(strings.TrimPrefix(dir, "/var"), "/run/")
 }

@@ -12,14 +12,15 @@ import (
 // nodeUnit is the name of the node's unit and of its user.
 const nodeUnit = "dcann"
 
-// packageFiles are the packages' directories for data and backups, and the node's keys where the manual puts them.
+// packageFiles lists the data and backup directories of the OS packages, and the locations that the manual gives for a node's
+// keys.
 var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/lib/dcann-audit /var/lib/dcann-coalition
 	/var/lib/dcann-connector /var/lib/dcann-gate /var/lib/dcann-resolver /var/lib/dcann-wallet /var/lib/dcann-witness
 	/var/lib/dcann-revocations /var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem
 	/var/backups/dcann /var/backups/dcann-connector /var/backups/dcann-gate`)
 
-// defaultUser returns the user of the unit's name. A server whose data belongs to the node's user stays with that user, since it
-// would not start as another.
+// defaultUser returns the user named after the unit. If the node's user owns the data directory, it returns that user instead,
+// because the server could not start as any other.
 func (u Unit) defaultUser() string {
 	if info, err := os.Stat(u.Data); err == nil && fileowner.Name(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit
@@ -27,7 +28,8 @@ func (u Unit) defaultUser() string {
 	return u.Name
 }
 
-// hidden returns the paths in packageFiles that the server does not use. Servers with one user could read them otherwise.
+// hidden returns the paths in packageFiles that the server does not use. The unit makes them inaccessible, because servers that
+// share a user could otherwise read each other's files.
 func (n Needs) hidden() []string {
 	used := slices.Concat([]string{n.Data, n.Backups}, n.Writes, n.Reads)
 	for _, path := range used {

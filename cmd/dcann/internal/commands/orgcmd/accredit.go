@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// examiner is what the commands share that read applications and check domains.
+// examiner holds the flags and clients shared by the commands that read applications and check domains.
 type examiner struct {
 	private bool
 	session *program.Session
@@ -36,7 +36,7 @@ func (x *examiner) add(f *pflag.FlagSet) {
 	f.BoolVar(&x.private, "allow-private", false, "allow domains at private or loopback addresses")
 }
 
-// open makes the client, which the caller closes.
+// open creates x.domains and x.client. The caller must close x.client.
 func (x *examiner) open(s *program.Session) error {
 	own, err := s.Network().TLS()
 	if err != nil {
@@ -158,7 +158,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	return accreditOne(ctx, o, key, asked)
 }
 
-// readUpdate reads the handed-in update that the arguments name, if they do.
+// readUpdate reads the organisation's signed update, if an argument names such a file. It must be the only argument.
 func readUpdate(args []string) (update *registry.Operation, found bool, err error) {
 	for _, arg := range args {
 		update, found, err = readUpdateFile(arg)
@@ -169,10 +169,10 @@ func readUpdate(args []string) (update *registry.Operation, found bool, err erro
 	return update, found, err
 }
 
-// maxUpdateFile is far more bytes than the file of one signed update has, in any encoding and layout.
+// maxUpdateFile limits the size of a signed update file, in bytes. It leaves ample room for any encoding and layout.
 const maxUpdateFile = 1 << 20
 
-// readUpdateFile reads the file of a handed-in update. found is false if path names no such file, but perhaps a list.
+// readUpdateFile reads a signed update from path. found is false if path is anything else, such as a list of identifiers.
 func readUpdateFile(path string) (update *registry.Operation, found bool, _ error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
 		return nil, false, nil
@@ -195,7 +195,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 	return update, true, nil
 }
 
-// fetchOne reads the application of a handed-in update or, if that is nil, of the identifier arg.
+// fetchOne fetches the application for a signed update or, if update is nil, for the identifier in arg.
 func fetchOne(ctx context.Context, c *client.Client, arg string, update *registry.Operation) (*accreditation.Application, error) {
 	if update != nil {
 		return accreditation.FetchHandedIn(ctx, c, update)
@@ -236,14 +236,14 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
-	// The status names the operation that was shown. A change during the prompt is not confirmed.
+	// Sign for the head that the operator was shown, so that a record change during the prompt is not accredited.
 	o.epoch = decision.Epoch
 	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
 		return o.sign(at, e.ID, e.Head)
 	})
 }
 
-// approve shows an application with the results of its checks. It returns an approval if it has passed them.
+// approve prints an application and the results of its checks. If the checks pass, it returns an approval.
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""

@@ -1,6 +1,7 @@
 package orgcmd
 
-// This file finds the version of a record that a reviewer saw, in a row of dcann org queue that a spreadsheet has saved.
+// This file extracts the record version (head) that a reviewer saw from a dcann org queue row, which a spreadsheet may have
+// altered.
 
 import (
 	"regexp"
@@ -12,15 +13,15 @@ import (
 	"github.com/dcann/dcann/node/accreditation"
 )
 
-// opIDPattern matches the ID of an operation, also a truncated one, in lower-case text. A DID ends with the ID of its first
-// operation, so the first group matches the start of a DID.
+// opIDPattern matches a whole or truncated operation ID in lower-case text. A DID also ends in an operation ID, so the first
+// group captures the DID prefix, which lets callers skip DIDs.
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
-// reviewedHeads returns the IDs in a row that name the version of the record which was reviewed. Each must equal the current
-// head. lost reports that the row should have one, but has none.
+// reviewedHeads returns the operation IDs in row that identify the reviewed version of the record. Each must equal the current
+// head. lost reports that the row should contain an ID but does not.
 //
-// Without the heading, those are all IDs in the row. One match would not be enough: the contact is the applicant's own text, and
-// can be the ID of a change that it has signed in advance.
+// If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: the
+// applicant controls the contact cell, and could put there the ID of a change that it has signed in advance.
 func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) {
 	if i := headColumn(columns, row); i >= 0 {
 		heads = opIDsIn(row.Cell(i))
@@ -31,7 +32,7 @@ func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) 
 	return heads, len(heads) == 0 && isFromQueue(columns, row)
 }
 
-// opIDsIn returns the IDs of operations in a text, whatever notes surround them.
+// opIDsIn returns the operation IDs in text, ignoring DIDs and any surrounding notes.
 func opIDsIn(text string) (ids []string) {
 	for _, match := range opIDPattern.FindAllStringSubmatch(strings.ToLower(text), -1) {
 		if match[1] == "" {
@@ -41,15 +42,15 @@ func opIDsIn(text string) (ids []string) {
 	return ids
 }
 
-// headColumn returns the index of the column that is headed as the queue's head, or -1. Another spelling counts only if the cell
-// has an operation's ID, or the row is from the queue, because an operator's own column "Head" may name a person.
+// headColumn returns the index of the queue's "head" column, or -1. It accepts another spelling of the heading only if the cell
+// contains an operation ID or the row comes from the queue, because an operator's own "Head" column may name a person.
 func headColumn(columns []string, row table.Row) int {
 	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 		return i
 	}
 
 	for i, heading := range columns {
-		heading, _, _ = strings.Cut(heading, ";") // the heading of a note, from a spreadsheet that separates with semicolons
+		heading, _, _ = strings.Cut(heading, ";") // a semicolon-separated spreadsheet may append another heading
 		if !strings.EqualFold(input.Trim(heading), accreditation.HeadColumn) {
 			continue
 		}
@@ -60,7 +61,8 @@ func headColumn(columns []string, row table.Row) int {
 	return -1
 }
 
-// isFromQueue reports whether a row has the queue's cells "waits" and "domain_check", or their headings.
+// isFromQueue reports whether a row was exported by dcann org queue, judging by the "waits" and "domain_check" headings or
+// values.
 func isFromQueue(columns []string, row table.Row) bool {
 	has := func(cells []string, words ...string) bool {
 		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(words, strings.ToLower(table.Value(cell))) })

@@ -22,14 +22,15 @@ import (
 
 // applicant is a row of a list for dcann org accredit.
 type applicant struct {
-	accreditation.Outcome          // has a Result once nothing is left to do
+	accreditation.Outcome          // Result is set once the row is finished
 	heads                 []string // see reviewedHeads
 	lostHead              bool
 	asked                 *accreditation.Application
 	entry                 *accreditation.Entry
 }
 
-// readApplicants reads each identifier once. A row without one fails the whole list, before anything is signed.
+// readApplicants reads the list, skipping duplicate identifiers. A row without an identifier fails the whole list, before
+// anything is signed.
 func readApplicants(s *program.Session, args []string, flags lists.Flags) (all []*applicant, _ error) {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
@@ -47,7 +48,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 			return nil, errtag.Usage(err)
 		case item.Err != nil:
 			return nil, errtag.Usagef("line %d: %w", item.Line, item.Err)
-		case slices.Contains(item.Header, accreditation.DecisionColumn): // it also has undecided rows, and does not tell of a sale
+		case slices.Contains(item.Header, accreditation.DecisionColumn): // that export includes undecided rows and omits ownership changes
 			return nil, errtag.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
 				"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 		case seen[item.ID]:
@@ -61,7 +62,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 	}
 }
 
-// fetch reads the application. It returns an error only if the registry does not answer.
+// fetch loads the application, and records any rejection in a. It returns an error only if the registry does not respond.
 func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
 		a.Fail(err)
@@ -145,7 +146,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 	return signing.ShowOutcomes(o.session, outcomes)
 }
 
-// finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
+// finish writes the approvals to the --unsigned file. Without that flag, it prompts, then signs and sends them.
 func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
 	s := o.session

@@ -65,7 +65,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	if err != nil {
 		return err
 	}
-	if !result.Known || result.Tries > 1 { // otherwise an earlier command has registered it, and it may be accredited by now
+	if !result.Known || result.Tries > 1 { // otherwise an earlier run registered it, and it may already be accredited
 		s.Say("registered; your status is pending until the registry operator accredits you")
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)
@@ -73,7 +73,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	return s.ShowName(result, "organisation", string(result.ID))
 }
 
-// sayHowToConfirm tells an organisation how it shows that a domain is its own.
+// sayHowToConfirm prints instructions for proving ownership of domain.
 func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 	if domain != "" {
 		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has these lines:",
@@ -83,7 +83,8 @@ func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 	}
 }
 
-// sayWhereToApply names the registry's contact. The organisation is registered by now, so a failed request is not an error.
+// sayWhereToApply prints the registry's contact for applications. The organisation is already registered, so a failed request is
+// not an error.
 func sayWhereToApply(ctx context.Context, s *program.Session, id registry.ID) {
 	about, err := s.Network().Describe(ctx)
 	switch {

@@ -72,7 +72,7 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 		return err
 	}
 
-	if !s.PrintsToTerminal() { // a log must not get the token
+	if !s.PrintsToTerminal() { // keep the token out of log files
 		link = "the link in " + filepath.Join(o.data, clerkpage.LinkFile)
 	}
 	s.Say("open %s", link)

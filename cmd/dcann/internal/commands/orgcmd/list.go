@@ -37,8 +37,8 @@ func runShow(ctx context.Context, s *program.Session, arg string) error {
 	})
 }
 
-// The values of --role, and of --status in dcann org status. No operator signs pending: an organisation is
-// pending until an active status confirms its details.
+// roles and statuses are the values of --role and --status. statuses omits pending, which an operator never signs: an
+// organisation is pending until an active status confirms its details.
 var (
 	roles    = []string{string(registry.RoleProvider), string(registry.RoleRecipient), string(registry.RoleAttestor)}
 	statuses = []string{string(registry.OrgActive), string(registry.OrgSuspended), string(registry.OrgRevoked)}
@@ -131,10 +131,10 @@ func runList(ctx context.Context, opts *listOptions) error {
 	})
 }
 
-// organisationsRead follows the count in the progress line.
+// organisationsRead is the label after the count in the progress line.
 const organisationsRead = "organisations read"
 
-// fetchPages joins the pages that q selects, and shows its progress on a terminal.
+// fetchPages fetches and concatenates the pages that q selects, showing progress on a terminal.
 func fetchPages(ctx context.Context, s *program.Session, c *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
 	progress := s.Progress(organisationsRead)
 	defer progress.End()

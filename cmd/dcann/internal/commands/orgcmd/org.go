@@ -35,8 +35,7 @@ verifies its identity and accredits it, with dcann org accredit or dcann org des
 	return group
 }
 
-// orgFlags are the flags that describe an organisation. apply copies the given ones into a record, except the
-// keys.
+// orgFlags are the flags that describe an organisation. apply copies those that were set into a record, except for the keys.
 type orgFlags struct {
 	flags                            *pflag.FlagSet
 	name, lei, jurisdiction, domain  string
@@ -106,7 +105,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	return nil
 }
 
-// canonicalRole translates "company", which is the manual's word for a recipient.
+// canonicalRole maps "company", the manual's term, to the role name "recipient".
 func canonicalRole(typed string) string {
 	if strings.EqualFold(input.Trim(typed), "company") {
 		return string(registry.RoleRecipient)

@@ -77,18 +77,18 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
 }
 
-// statusSearch collects the statuses of one key from the journal.
+// statusSearch scans the registry's log for the statuses that one key has signed.
 type statusSearch struct {
 	key    jws.Multikey
 	names  map[registry.OpID]string      // an organisation's name after each of its operations
-	latest map[registry.ID]*signedStatus // the last one found for each organisation
+	latest map[registry.ID]*signedStatus // the last match for each organisation
 
 	found    []*signedStatus
 	inPolicy bool // a policy has listed the key
 }
 
-// knowsKey reports whether the journal shows the key as an accreditation key. An upgraded registry's journal lacks the policies
-// that ended before its log began, but has their statuses.
+// foundKey reports whether the log shows the key to be an accreditation key. A signed status is enough evidence: an upgraded
+// registry's log lacks the policies that ended before the log began, but includes the statuses signed under them.
 func (q *statusSearch) knowsKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {

@@ -28,7 +28,7 @@ import (
 // decisions are the values of --status.
 var decisions = slices.Concat(statuses, []string{string(accreditation.Declined)})
 
-// statusOptions are the options of dcann org status. dcann org accredit has them too.
+// statusOptions are the options of dcann org status, which dcann org accredit shares.
 type statusOptions struct {
 	session                 *program.Session
 	prompt                  signing.Prompt
@@ -37,7 +37,7 @@ type statusOptions struct {
 	epoch                   uint64
 	sameOwner               bool
 
-	confirmed string // the details that the status confirms, if they were not shown before
+	confirmed string // accredited details to print afterwards, if not shown earlier
 }
 
 func (o *statusOptions) add(f *pflag.FlagSet) {
@@ -52,7 +52,7 @@ const ownerHelp = `If the name, LEI or jurisdiction has changed, you must say wh
 --same-owner if it is. After a sale or a merger, raise --epoch, which permanently ends the
 organisation's grants.`
 
-// checkOwner refuses to accredit an organisation that may have been sold, unless the flags say who owns it.
+// checkOwner returns an error if the organisation may have been sold and neither --same-owner nor --epoch was given.
 func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	epoch := max(1, asked.Accreditation.Epoch)
 	switch {
@@ -106,7 +106,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 	return c
 }
 
-// runStatus signs a status for the organisation at its head, and submits it.
+// runStatus signs a status for the current version of the organisation's record, and submits it.
 func runStatus(ctx context.Context, o *statusOptions) error {
 	if !slices.Contains(decisions, o.status) {
 		return errtag.Usagef("--status %q: expected %s", o.status, strings.Join(decisions, ", "))
@@ -125,7 +125,7 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 	})
 }
 
-// read checks the reason, and reads the key if a flag names one.
+// read validates --reason, and loads the --accreditation-key file if one was given.
 func (o *statusOptions) read() (key keyring.Signer, _ error) {
 	if err := names.CheckText(o.reason); err != nil {
 		return key, errtag.Usagef("--reason %q: %v", o.reason, err)
@@ -150,7 +150,7 @@ func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registr
 	return s.ShowName(result, "status statement", string(result.Op))
 }
 
-// signAtHead signs the status in o, and shows the details of the organisation that an active status confirms.
+// signAtHead prints the organisation's current details, and signs the status in o for that version of its record.
 func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statusOptions) (wallet.Letter, error) {
 	s := o.session
 	history, _, err := at.Replay(ctx, id)
@@ -199,12 +199,13 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		if err := o.prompt.ConfirmLoss(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the prompt
+		at.IssuedAt = max(at.IssuedAt, s.Clock()) // must not predate a status accepted during the prompt
 	}
 	return o.sign(at, id, history.Lineage().Head)
 }
 
-// warnOfLoss says whom the status cuts off, and reports whether it cuts anybody off. epoch is that of the registry.
+// warnOfLoss warns if the status cuts off the organisation's customers or ends its grants, and reports whether it does. epoch is
+// the organisation's current epoch in the registry.
 func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 	endsGrants := epoch > 0 && o.epoch > epoch
 	if endsGrants {
@@ -224,7 +225,7 @@ func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 	return true
 }
 
-// checkDecline refuses to decline anything but a first application.
+// checkDecline returns an error unless this is the organisation's first application, the only kind that can be declined.
 func (o *statusOptions) checkDecline(ctx context.Context, c *client.Client, id registry.ID) error {
 	if o.epoch > 1 {
 		return errtag.Usagef("--epoch cannot be used with --status declined")
@@ -240,7 +241,7 @@ func (o *statusOptions) checkDecline(ctx context.Context, c *client.Client, id r
 	return nil
 }
 
-// sign signs the status for the operation that was examined.
+// sign signs the status for head, the version of the record that was reviewed.
 func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.OpID) (wallet.Letter, error) {
 	statement, err := registry.StatusContent{
 		Sub: id, Head: head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.IssuedAt,

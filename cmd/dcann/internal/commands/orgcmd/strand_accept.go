@@ -68,7 +68,8 @@ type acceptOptions struct {
 	keyFile, kid, provider, strandColumn string
 	accepted                             bool // false for withdraw
 
-	// Each flag counts even if it is empty, so that an unset variable in a script does not turn the check off.
+	// A path flag enables the path check even if its value is empty, so that an unset variable in a script cannot disable the
+	// check.
 	path, pathColumn       string
 	hasPath, hasPathColumn bool
 	anyPath                bool
@@ -164,10 +165,10 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 
-// acceptResult is the result for a single passport.
+// acceptResult is the output of dcann strand accept or withdraw for a single passport.
 type acceptResult struct {
 	client.Result
-	Path string `json:"path,omitzero"` // of the strand, if it is known
+	Path string `json:"path,omitzero"` // the strand's path, if known
 }
 
 // strandRef reads --id or --strand.
@@ -204,8 +205,7 @@ func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, pas
 	return strand, nil
 }
 
-// sign signs the acceptance for the provider that the flags name, or else for the provider that the strand
-// names.
+// sign signs the acceptance on behalf of --provider or, by default, of the strand's provider.
 func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport registry.ID, strand registry.Disclosure) (wallet.Letter, error) {
 	var err error
 	provider := strand.Strand.Provider
@@ -247,7 +247,7 @@ func keyIDOf(history *registry.Replay, key jws.Multikey) (string, error) {
 	return r.Keys[at].ID, nil
 }
 
-// replayAnywhere fetches the history of a record from c, or from the country that c refers to.
+// replayAnywhere fetches and replays a record's history from c, following referrals to other countries.
 func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	history, _, err := c.Replay(ctx, id)
 	if next := c.Follow(err); next != nil {

@@ -32,35 +32,35 @@ skipped if this key's identical statement is already in force. That cannot be de
 strand given by its digest.`
 
 const (
-	acceptingAtOnce = 64                              // statements of a list that are under way
-	historiesAtOnce = wire.MaxPagesPerAddress * 3 / 4 // a node refuses more than its limit
-	longestQuota    = time.Minute                     // how long a statement waits for a node's limit on requests
+	acceptingAtOnce = 64                              // concurrent statements per list
+	historiesAtOnce = wire.MaxPagesPerAddress * 3 / 4 // stays below a node's per-address limit
+	longestQuota    = time.Minute                     // how long a statement retries while rate-limited
 )
 
 // accepting signs and sends the statements for a list. It is safe for concurrent use.
 type accepting struct {
 	session   *program.Session
 	opts      *acceptOptions
-	provider  registry.ID // empty: the one that each strand names
+	provider  registry.ID // if empty, each strand's own provider is used
 	key       jws.PrivateKey
 	client    *client.Client
 	sender    acceptanceSender
 	published publishedStrands
-	histories chan struct{} // has a value for each history that is being fetched
+	histories chan struct{} // semaphore that limits concurrent history fetches
 
-	column     int // that names the strands; -1 if --id does
+	column     int // index of the strand column; -1 with --id
 	pathColumn int // -1 without --path-column
 
-	loadingProvider chan struct{} // the lock of providers, which is held while one is fetched
+	loadingProvider chan struct{} // guards providers; held during a fetch
 	providers       map[registry.ID]*registry.Replay
 
-	unchanged atomic.Int64 // rows
+	unchanged atomic.Int64 // rows that needed no new statement
 }
 
 // namesOne reports whether the arguments are a single passport.
 func (o *acceptOptions) namesOne() bool { return len(o.args) == 1 && !lists.IsList(o.args[0]) }
 
-// checkListFlags refuses the flags that do not fit a list.
+// checkListFlags rejects flag combinations that cannot be used with a list.
 func (o *acceptOptions) checkListFlags() error {
 	switch {
 	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
@@ -169,7 +169,8 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return ref.Text != ""
 	}
 
-	// A list may have both. Only disclosures show all paths.
+	// A list may have both a digest and a disclosure column. To check paths, prefer disclosures: a digest does not reveal a
+	// private strand's path.
 	wanted := []table.Column{digests, disclosures}
 	if s.opts.hasPathColumn {
 		slices.Reverse(wanted)

@@ -17,15 +17,17 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// This file answers one row of a list: it finds the strand, checks its path, and sends a statement unless that is in force.
+// This file processes one row of a list: it finds the strand, checks its path, and sends a statement unless the same one is
+// already in force.
 
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
-// answer makes the statement for one item. Its error ends the list: a refusal is an answer.
+// answer sends the statement for one row. A rejection is returned as the row's result; a returned error aborts the whole list.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
-		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
+		// The strand may have changed since the last seal, or a duplicate row may have been submitted first. Retry without the
+		// published data.
 		done, err = s.sendWithRetry(ctx, it, false)
 	}
 
@@ -39,14 +41,14 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 		return lists.Answer{}, registry.Errorf(registry.Unavailable, "%v", err)
 	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), program.ExitCode(err) == program.ExitUnavailable:
 		return lists.Answer{}, err
-	case program.ExitCode(err) == program.ExitUsage: // the strand is with a provider that does not list the key
+	case program.ExitCode(err) == program.ExitUsage: // the strand's provider does not list the key
 		err = registry.Errorf(registry.Forbidden, "%v", err)
 	}
 	return lists.RefusedLine(it.Text, err), nil
 }
 
-// strandLimit returns the refusal in err if it comes from the limit of one strand, which names the passport's head. It returns
-// nil for the limit on this client's address, and for all other errors.
+// strandLimit returns the quota error in err if it is the per-strand limit, recognisable because it includes the passport's head.
+// It returns nil for the per-address rate limit and for all other errors.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -54,7 +56,7 @@ func strandLimit(err error) error {
 	return nil
 }
 
-// sendWithRetry is send, but retries while a node limits the requests.
+// sendWithRetry calls send, retrying while the node rate-limits this client.
 func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
 	began := time.Now()
 	policy := retry.Policy{For: retry.Forever, First: time.Second, If: func(err error) (bool, time.Duration) {
@@ -62,12 +64,12 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 		if !ok || limited.Kind != registry.Quota || strandLimit(err) != nil {
 			return false, 0
 		}
-		return time.Since(began) <= longestQuota, min(limited.RetryAfter, longestQuota) // the last pause may pass the limit
+		return time.Since(began) <= longestQuota, min(limited.RetryAfter, longestQuota) // the last pause may overrun longestQuota
 	}}
 	return retry.Do(ctx, policy, func() (lists.Answer, error) { return s.send(ctx, it, published) })
 }
 
-// send signs and sends the statement for an item. With published, its strand may be that of the last seal.
+// send signs and sends the statement for one row. If published is true, the strand may be read as of the last seal.
 func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
 	strand, err := s.strandOf(ctx, it, published)
 	if err != nil {
@@ -105,8 +107,8 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether last says the same as content, and is signed with the command's key, which is still in use. last may
-// be nil. In doubt it reports false, so that the registry decides.
+// inForce reports whether last matches content and was signed with the command's key, which the provider still uses. last may be
+// nil. If in doubt it returns false, so that the registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false
@@ -126,7 +128,7 @@ func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, cont
 	return inUse && last.Verify(provider.InForce()) == nil
 }
 
-// refOf reads how an item names its strand.
+// refOf returns a row's strand reference, from --id or from the strand column.
 func (s *accepting) refOf(it lists.Item) (strandRef, error) {
 	const longestName = 32
 	if s.opts.ID != "" {
@@ -148,7 +150,7 @@ func (s *accepting) refOf(it lists.Item) (strandRef, error) {
 	return ref, err
 }
 
-// strandOf returns as much of an item's strand as can be known.
+// strandOf looks up a row's strand. The result may contain only the digest.
 func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool) (publishedStrand, error) {
 	ref, err := s.refOf(it)
 	if err != nil {

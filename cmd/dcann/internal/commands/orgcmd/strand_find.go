@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// strandRef is how a provider has named a strand: by its name, by its digest alone, or by its whole disclosure.
+// strandRef identifies a strand as the provider entered it: by name, by digest alone, or by its whole disclosure.
 type strandRef struct {
 	name string
 	registry.Disclosure
@@ -39,9 +39,9 @@ func parseStrandRef(text string) (strandRef, error) {
 	return strandRef{Disclosure: d}, nil
 }
 
-// findStrand finds a strand of the record in force: a public one in the verified history, a granted one in the wallet
-// directory. The holder signed the digests in the record, and each disclosure is compared with them. So a registry cannot pass
-// off one strand as another. For a digest that is in neither place, the result holds only the digest.
+// findStrand looks up a strand of the current record: a public one in the verified history, or a private one in the wallet
+// directory. Each disclosure is checked against the digests that the holder signed, so a registry cannot pass off one strand as
+// another. If ref is a digest found in neither place, the result holds only the digest.
 func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (registry.Disclosure, error) {
 	if ref.Text != "" {
 		return ref.Disclosure, nil
@@ -71,7 +71,8 @@ func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (re
 		cmp.Or(input.DidYouMean(ref.name, names), ": if the strand is not public, give its disclosure with --strand"))
 }
 
-// checkPath refuses a strand unless it has the path that the provider gave out. Slashes around that path do not count.
+// checkPath returns an error unless the strand's path equals given, the path that the provider assigned. Leading and trailing
+// slashes in given are ignored.
 func checkPath(strand registry.Disclosure, given string) error {
 	given = strings.Trim(table.Value(given), "/")
 	switch {

@@ -13,26 +13,26 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// publishedStrands finds the strands of a list in the bundles of their passports, which a busy node gives much faster than
-// histories. It is safe for concurrent use.
+// publishedStrands looks up strands in their passports' bundles, which a busy node serves much faster than histories. It is safe
+// for concurrent use.
 //
-// The bundles need not be verified. A digest is computed from its disclosure, and an acceptance counts only if the holder has
-// signed that digest. A registry that shows an outdated statement could as well drop a new one.
+// The bundles need not be verified. A digest is computed from its disclosure, and an acceptance takes effect only if the holder
+// has signed that digest. A registry that serves an outdated statement could just as well drop a new one.
 type publishedStrands struct {
 	session      *program.Session
 	publications sync.Map // *publication, by registry
 }
 
-// publishedStrand is a strand with the last statement of its provider.
+// publishedStrand is a strand with its provider's latest acceptance or withdrawal.
 type publishedStrand struct {
 	registry.Disclosure
 	last *registry.Acceptance // may be nil
 }
 
-// errNotPublished says that the last seal does not have the strand in an active passport.
+// errNotPublished means that, as of the last seal, the passport is not active or lacks the strand.
 var errNotPublished = errors.New("the strand is not published")
 
-// find returns a public strand, or a granted one whose disclosure is in ref. It follows a passport that has moved.
+// find returns a public strand, or a private one whose disclosure is in ref. It follows a passport that has moved.
 func (p *publishedStrands) find(ctx context.Context, c *client.Client, id registry.ID, ref strandRef) (publishedStrand, error) {
 	if err := p.await(ctx, c); err != nil {
 		return publishedStrand{}, err
@@ -46,7 +46,7 @@ func (p *publishedStrands) find(ctx context.Context, c *client.Client, id regist
 		return publishedStrand{}, err
 	}
 
-	// Only the passport's own registry may see a granted strand, so the first request left out the disclosure.
+	// Only the passport's own registry may see a private strand, so the first request left out the disclosure.
 	if ref.Strand.Visibility == registry.Granted {
 		query := proof.Query{Disclosures: []registry.Disclosure{ref.Disclosure}}
 		bundle, _, err = c.Bundle(ctx, id, query, false)
@@ -68,8 +68,8 @@ func activeBundle(ctx context.Context, c *client.Client, id registry.ID) (*proof
 		return bundle, nil
 	}
 
-	// The country that a passport has left still gives a bundle, with outdated statements. Its refusal of a request for the
-	// history names the new country.
+	// After a passport moves, its old country still serves a bundle, with outdated statements. Request the history, because that
+	// error names the new country.
 	if _, err := c.History(ctx, id, nil, 1); err != nil {
 		return nil, err
 	}
@@ -97,16 +97,16 @@ func strandIn(b *proof.Bundle, ref strandRef) (publishedStrand, error) {
 	return publishedStrand{}, errNotPublished
 }
 
-// publication is one wait for a registry. err is set before done is closed.
+// publication is the shared result of waiting for one registry to publish its log. err is set before done is closed.
 type publication struct {
 	done chan struct{}
 	err  error
 }
 
-// await waits, once for each registry, until it has published all that it has stored. Otherwise a bundle could show an acceptance
-// that was withdrawn a moment ago.
+// await waits until the registry has published all its stored changes, once per registry. Otherwise a bundle could show an
+// acceptance that was withdrawn a moment ago.
 func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
-	base := c.Base() // it changes if the client turns to another node
+	base := c.Base() // changes if the client fails over to another node
 	wait := &publication{done: make(chan struct{})}
 	if stored, begun := p.publications.LoadOrStore(base, wait); begun {
 		earlier := stored.(*publication)
@@ -121,7 +121,7 @@ func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
 	_, wait.err = c.SubjectBundle(limited, merkle.ZoneKey(), sealed)
 
 	switch {
-	case errors.Is(wait.err, registry.Quota): // the rows try again
+	case errors.Is(wait.err, registry.Quota): // not cached, so that the rows can retry
 		p.publications.Delete(base)
 	case wait.err != nil && ctx.Err() == nil:
 		p.session.Say("the registry gives no current proofs, so unchanged rows are not skipped: %v", wait.err)

@@ -12,7 +12,7 @@ import (
 // acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
 type acceptanceSender struct{ client.AcceptanceSender }
 
-// submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too.
+// submit sends a statement. If the provider is unknown to the registry, submit also sends the provider's bundle.
 func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
 	said, err := registry.ParseAcceptance(statement)
 	if err != nil {
@@ -28,7 +28,8 @@ func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, stateme
 	return result, err
 }
 
-// foreignBundle fetches the bundle of a provider from the country that c refers to. It returns no pages if c refers to none.
+// foreignBundle fetches the bundle of a provider that is registered in another country. The result is empty if c gives no
+// referral for the provider.
 func foreignBundle(ctx context.Context, c *client.Client, provider registry.ID) ([]byte, error) {
 	home, err := c.Home(ctx, provider)
 	if home != c {

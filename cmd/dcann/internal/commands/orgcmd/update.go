@@ -22,7 +22,7 @@ type updateOptions struct {
 	signing.Change
 	orgFlags
 	rotation                        []string
-	replace, retire, stolen, remove []string // sign keys
+	replace, retire, stolen, remove []string // signing keys
 }
 
 func newUpdateCommand(s *program.Session) *cobra.Command {
@@ -92,9 +92,9 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var id registry.ID
 	var remedies []string
 	var endsAccreditation bool
-	var domain string  // if it changes
-	var probed string  // edit runs again if the record changes meanwhile
-	var notes []string // true only once the registry has taken the change
+	var domain string  // the new domain, if it changes
+	var probed string  // last URL probed; edit reruns if the record changes
+	var notes []string // printed only after the registry accepts the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
 		if keys != nil {
 			r.Rotation = keys
@@ -145,7 +145,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	return nil
 }
 
-// requireChange refuses an update without a flag that changes the record.
+// requireChange returns an error if no flag that changes the record was given.
 func (o *updateOptions) requireChange() error {
 	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
 		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
@@ -175,7 +175,7 @@ func warnIfFirstEndpointIsNoGate(s *program.Session, r *registry.Record) {
 		"if you run a gate, name its URL first", r.Endpoints[0].URL, r.Endpoints[0].Protocol)
 }
 
-// keyChange reads the flags for sign keys, and the key files that they name.
+// keyChange parses the signing key flags, and reads the key files that they name.
 func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 	change.Remove = o.remove
 	change.Retire = o.retire

@@ -1,6 +1,6 @@
 package orgcmd
 
-// This file tries a provider's new first endpoint before dcann org update signs it. Clients use no other endpoint, so a typing error
+// This file probes a provider's new first endpoint before dcann org update signs it. Clients use no other endpoint, so a typo
 // there takes all customers offline.
 
 import (
@@ -23,10 +23,10 @@ import (
 // probeTimeout is how long the new endpoint has to respond.
 const probeTimeout = 3 * time.Second
 
-// reservedDomains have no gate (RFC 2606), so they are skipped without a DNS query.
+// reservedDomains (RFC 2606) cannot host a gate, so they are skipped without a DNS query.
 var reservedDomains = []string{"example", "invalid", "test", "example.com", "example.net", "example.org"}
 
-// endpointToProbe returns the URL of a provider's first endpoint, if the update changes it and a gate can be there. Otherwise it
+// endpointToProbe returns the URL of a provider's first endpoint if the update changes it and it could be a gate. Otherwise it
 // returns "". was may be nil.
 func endpointToProbe(was, next *registry.Record) string {
 	if !next.HasRole(registry.RoleProvider) || len(next.Endpoints) == 0 {
@@ -41,7 +41,7 @@ func endpointToProbe(was, next *registry.Record) string {
 
 	u, err := url.Parse(first.URL)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
-		return "" // signing refuses it, and says why
+		return "" // signing rejects this URL with a better error
 	}
 	host := "." + strings.ToLower(strings.TrimSuffix(u.Hostname(), "."))
 	if slices.ContainsFunc(reservedDomains, func(domain string) bool { return strings.HasSuffix(host, "."+domain) }) {
@@ -71,14 +71,15 @@ func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) 
 	return nil
 }
 
-// probe sends one request. Any response counts: a gate does not know its new URL yet, and may answer 401 or 404 there.
+// probe sends one request to endpoint. Any response is a success: a gate that is not yet configured for its new URL may return
+// 401 or 404.
 func probe(ctx context.Context, s *program.Session, endpoint string) error {
 	config, err := s.Network().TLS()
 	if err != nil {
 		return err
 	}
 
-	// --ca replaces the system's authorities for the registry's sake, but a gate usually has a public certificate.
+	// --ca replaces the system CAs in order to reach the registry, but a gate usually has a public certificate, so try both.
 	err = probeWith(ctx, config, endpoint)
 	if s.CA != "" && cause.Of(err) == cause.CertificateUntrusted {
 		return probeWith(ctx, new(tls.Config), endpoint)

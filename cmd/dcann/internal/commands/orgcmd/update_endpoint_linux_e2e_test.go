@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// Go reads SSL_CERT_FILE once, so no earlier test of this package may verify a certificate with the system's authorities.
+// Go reads SSL_CERT_FILE only once, so no earlier test in this package may verify a certificate against the system CAs.
 func TestProbeTrustsSystemAuthoritiesBesideCA(t *testing.T) {
 	gate := httptest.NewTLSServer(http.NotFoundHandler())
 	defer gate.Close()

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// signDecisions is dcann sign for a file of an operator's decisions.
+// signDecisions implements dcann sign for a file of accreditation decisions.
 func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	s := opts.prompt.Session
 	f, err := accreditation.ParseFile(opts.file, text)
@@ -25,7 +25,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Sign(key.PrivateKey, s.Now()); err != nil { // a wrong key fails without a prompt
+	if err := f.Sign(key.PrivateKey, s.Now()); err != nil { // detects a wrong key before the prompt
 		return err
 	}
 
@@ -53,7 +53,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	} else if opts.sendAt != "" && !opts.agreed.Equal(agreed) {
 		s.Say("--send-at is ignored: the approval of a handed-in update gets the time of that update")
 	}
-	if err := f.Sign(key.PrivateKey, at); err != nil { // again, with the time after the prompt
+	if err := f.Sign(key.PrivateKey, at); err != nil { // sign again, with a timestamp from after the prompt
 		return err
 	}
 	if opts.out != "" {
@@ -75,7 +75,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	return program.WriteJSON(s.Stdout, f)
 }
 
-// submitDecisions is dcann submit for what signDecisions has written.
+// submitDecisions implements dcann submit for a file that signDecisions wrote.
 func submitDecisions(ctx context.Context, s *program.Session, file string, text []byte) error {
 	f, err := accreditation.ParseFile(file, text)
 	if err != nil {

@@ -1,2 +1,2 @@
-// Package passportcmd has dcann passport, strand, sign and submit.
+// Package passportcmd implements dcann passport, strand, sign and submit.
 package passportcmd

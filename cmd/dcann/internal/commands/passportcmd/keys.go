@@ -20,7 +20,6 @@ import (
 // listedKeys holds the flags that add keys to a passport.
 type listedKeys struct{ grant, auth []string }
 
-// addFlags adds --grant-key and --auth-key.
 func (k *listedKeys) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&k.grant, "grant-key", nil, "grant-signing keys to add: [ID=]FILE or [ID=]MULTIKEY")
 	f.StringSliceVar(&k.auth, "auth-key", nil, "login keys to add: [ID=]FILE or [ID=]MULTIKEY")
@@ -117,7 +116,8 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 		}
 		sayWhatBecomesFinal(&opts.change, at)
 
-		// Whoever replaces the key that signs still has it. A weaker one may be that of a lost device.
+		// Dropping the key that signs this operation is harmless, because the user evidently still has it. Dropping a weaker key
+		// suggests a lost device.
 		rank := before.Rank(at.Key.Public().Multikey())
 		if opts.change.Unsigned != "" {
 			rank = 0
@@ -130,9 +130,9 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 	})
 }
 
-// sayWhatBecomesFinal names the changes that the signer could still undo. The next operation makes them final.
+// sayWhatBecomesFinal lists the changes that the signer could still undo, because the next operation makes them final.
 func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
-	able, _ := undoable(change, at) // signing the draft reports a bad key
+	able, _ := undoable(change, at) // a bad key is reported later, when signing
 	for _, op := range able {
 		change.Session.Say("note: this command does not undo the change made at %s: %s. If you did not make that change, "+
 			"use dcann passport recover instead",

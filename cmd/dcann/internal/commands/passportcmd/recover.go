@@ -71,7 +71,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		}
 		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.Did(op.Seq).Unnamed() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
-			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for names; it fails if a thief has removed the key
+			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for strand names; fails if a thief removed the key
 		}
 		if undo == "" {
 			if undo, err = onlyUndoable(at.Inventory, able); err != nil {
@@ -91,14 +91,14 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 // undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
 func undoable(change *signing.Change, at signing.Context) ([]registry.EffectiveOperation, error) {
 	history := at.Inventory.History
-	now := skew.Read(change.Session.Now(), at.Client).Server // the registry's clock ends the recovery window
+	now := skew.Read(change.Session.Now(), at.Client).Server // the recovery window runs on the registry's clock
 	if change.Unsigned != "" {
 		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
 	}
 	return wallet.Undoable(history, at.Key, now)
 }
 
-// onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
+// onlyUndoable returns the sole operation in able. If there are several, its error lists them for the user to choose from.
 func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) (registry.OpID, error) {
 	switch len(able) {
 	case 0:

@@ -26,7 +26,7 @@ type showOptions struct {
 	record, keyFile string
 }
 
-// bind completes a command that reads a passport as its holder.
+// bind adds --key, the optional DID argument and the run function to c.
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
 	c.Flags().StringVar(&opts.keyFile, "key", "", signing.SeeingKeyHelp)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
@@ -38,7 +38,7 @@ func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showO
 	return recordcmd.OptionalDID(c)
 }
 
-// fetch returns the public record, and the client that has fetched it. The caller closes the client.
+// fetch returns the public record and the client that fetched it. The caller must close the client.
 func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*client.Client, wire.Record, error) {
 	id, err := program.ParseID(opts.record)
 	if err != nil {
@@ -54,7 +54,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 		c.Close()
 		return nil, r, err
 	}
-	r.ID = id // it names files in the wallet directory, so the registry must not choose it
+	r.ID = id // used in wallet file names, so do not trust the registry's value
 	return c, r, nil
 }
 
@@ -86,8 +86,8 @@ func runShow(ctx context.Context, opts *showOptions) error {
 	}{Record: r}
 	kept, _ := s.Wallet.Strands(r.ID) // strandsOf reports the error
 	_, hasKey := signing.KeyAmong(s, render.Shown(r).Rotation)
-	mayKnowGranted := opts.keyFile != "" || hasKey || kept != nil
-	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowGranted {
+	mayKnowPrivate := opts.keyFile != "" || hasKey || kept != nil
+	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowPrivate {
 		list, _, err := strandsOf(ctx, s, c, r, opts.keyFile)
 		if err != nil && opts.keyFile != "" {
 			return err

@@ -43,7 +43,7 @@ func (o *signOptions) parseTime(now time.Time) (err error) {
 	if err != nil {
 		return errtag.Usagef("--send-at %q: expected a time with seconds and a time zone, such as 2030-01-31T12:00:00Z", o.sendAt)
 	}
-	if now.Sub(o.agreed) > 10*time.Minute { // by default, a registry accepts a signature for so long
+	if now.Sub(o.agreed) > 10*time.Minute { // a registry's default limit on a signature's age
 		return errtag.Usagef("--send-at %s is in the past: this machine's clock says %s", o.sendAt, now.UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -120,10 +120,10 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
+	if walletdir.Retires(u.Draft.Content) { // cannot be sent before its timestamp, so date it earlier
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
-	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // a wrong key fails without a prompt
+	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt
 	if err != nil {
 		return err
 	}
@@ -133,13 +133,13 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := opts.prompt.Approve(ctx, effects); err != nil {
 		return err
 	}
-	if !effects.Loses() { // the file comes from a less trusted machine, so an added key needs confirmation too
+	if !effects.Loses() { // the file comes from a less trusted machine, so confirm additions too
 		if err := opts.prompt.Agree(ctx); err != nil {
 			return err
 		}
 	}
 
-	op, err = u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // again, with the time after the prompt
+	op, err = u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // sign again, with a timestamp from after the prompt
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,8 @@ func saySigned(s *program.Session, from, until time.Time, out string) {
 		cmp.Or(out, "FILE"))
 }
 
-// sayHandIn is saySigned for an update that changes an organisation's identity. Offline, its accreditation is not known.
+// sayHandIn replaces saySigned for an update that changes an organisation's identity. The command is offline and cannot tell
+// whether the organisation is accredited, so it prints advice for both cases.
 func sayHandIn(s *program.Session, op *registry.Operation, from, until time.Time, out string) {
 	file := cmp.Or(out, "FILE")
 	s.Say("signed for %s. If the organisation is active now, this update alone makes it pending. To avoid that, hand %s "+
@@ -194,12 +195,13 @@ func sayHandIn(s *program.Session, op *registry.Operation, from, until time.Time
 		from.Format(time.RFC3339), until.Format(time.RFC3339), file)
 }
 
-// sendingTime returns when a registry with this policy takes an object that carries the time iat.
+// sendingTime returns the period in which a registry with policy p accepts an object whose timestamp is iat.
 func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 	return time.Unix(iat-p.MaxClockSkew, 0).UTC(), time.Unix(iat+p.MaxClockSkew, 0).UTC()
 }
 
-// operationSendingTime is sendingTime for an operation.
+// operationSendingTime returns the period in which op can be submitted. An operation that retires an organisation's key cannot be
+// sent before its timestamp.
 func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
 	from, until = sendingTime(op.Iat, p)
 	if walletdir.Retires(op.Content) {

@@ -9,14 +9,14 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// maxOperationFile is far more bytes than the file of one signed operation has, in any encoding and layout.
+// maxOperationFile limits the size of a signed operation file, in bytes. It leaves ample room for any encoding and layout.
 const maxOperationFile = 1 << 20
 
-// checkSubmittedSize refuses a large file by its beginning. Only a file of decisions can be large, and dcann sign writes
-// those up to its own limit.
+// checkSubmittedSize rejects a large file unless its beginning looks like a decisions file. Only those can be large: dcann sign
+// writes them up to its own size limit.
 func checkSubmittedSize(path string) error {
 	if info, err := os.Stat(path); err != nil || info.Size() <= maxOperationFile {
-		return nil // reading the file reports an error
+		return nil // the caller's read reports any error
 	}
 
 	file, err := os.Open(path)
@@ -25,8 +25,8 @@ func checkSubmittedSize(path string) error {
 	}
 	defer file.Close()
 
-	// The list of decisions is the only long member, so its name comes early in any order of the members.
-	beginning, _ := io.ReadAll(io.LimitReader(input.NewReader(file), maxOperationFile)) // fails for what is no text
+	// "decisions" is the only long JSON member, so its name appears early whatever the member order.
+	beginning, _ := io.ReadAll(io.LimitReader(input.NewReader(file), maxOperationFile)) // fails if the file is not text
 	if !bytes.Contains(beginning, []byte(`"decisions"`)) {
 		return fmt.Errorf("%s is too long for an operation, and is no file of decisions: expected a file from dcann sign", path)
 	}

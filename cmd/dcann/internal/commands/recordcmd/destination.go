@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// OpenDestination returns a client of the country to which a passport moves: at url if that is given, or else where the source
-// refers to. It fails unless that registry takes passports.
+// OpenDestination returns a client for the registry to which a passport moves. It connects to url if that is set, and otherwise
+// follows the source registry's referral. It fails unless the destination accepts incoming passports.
 func OpenDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	destination, err := findDestination(ctx, s, source, to, url)
@@ -29,7 +29,7 @@ func OpenDestination(ctx context.Context, s *program.Session, source *client.Cli
 
 func findDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
-	// The root zone may have suspended the country before the nodes know it.
+	// Check the root zone directly: the nodes may not yet know that it has suspended the country.
 	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func findDestination(ctx context.Context, s *program.Session, source *client.Cli
 			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	}
 
-	// The source answers any identifier of that country with a referral.
+	// Request a made-up identifier in the destination country, which makes the source respond with a referral.
 	_, err := source.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
 	if next := source.Follow(err); next != nil {
 		return next, nil
@@ -52,7 +52,8 @@ func findDestination(ctx context.Context, s *program.Session, source *client.Cli
 	return nil, err
 }
 
-// checkTakesPassports makes sure that the new registry takes passports. Once the source has closed one, there is no way back.
+// checkAcceptsPassports verifies that the new registry accepts incoming passports. Once the source has closed a passport, the
+// move cannot be undone.
 func checkTakesPassports(ctx context.Context, destination *client.Client, to registry.Country) error {
 	who, err := destination.Registry(ctx)
 	switch {

@@ -1,2 +1,2 @@
-// Package recordcmd has the commands that passports and organisations share: history, check, deactivate and erase.
+// Package recordcmd implements the commands that passports and organisations share: history, check, deactivate and erase.
 package recordcmd

@@ -16,15 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// historyLine is an operation as dcann … history shows it: the registry's entry, with details from the replay
-// on this machine.
+// historyLine is one operation in the output of the history command: the registry's entry, with details from the local replay.
 type historyLine struct {
 	wire.HistoryEntry
 	Act    registry.Act  `json:"act"`
 	Signer jws.Multikey  `json:"signer"`
 	Undo   registry.OpID `json:"undo,omitzero"`
 
-	Changes []string `json:"changes"` // in words
+	Changes []string `json:"changes"` // human-readable descriptions
 }
 
 type historyOptions struct {

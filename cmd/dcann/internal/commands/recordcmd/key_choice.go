@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// KeyChoice holds the flags with which the user says which keys stay after a theft, a loss or a mistake of their own. There is no
-// default, because a stolen device signs with the same keys as its owner.
+// KeyChoice holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default,
+// because a stolen device signs with the same keys as its owner.
 type KeyChoice struct {
 	Rotation, Remove []string
 	Keep             bool
@@ -32,7 +32,7 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// Edit applies --rotation and --remove to r, the record that follows history, and then adds keys.
+// Edit applies --rotation and --remove to r, the next version of the record in history, and then adds the keys in add.
 func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.Addition) error {
 	rotation, _, err := s.Keyring().Rotation(c.Rotation)
 	if err != nil {
@@ -44,8 +44,8 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 	return program.ConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
 }
 
-// Undo is Edit for a draft that undoes operations. If the draft brings back a key that has signed one of them, Undo fails until
-// the user has chosen whether that key and the listed keys stay.
+// EditRecovery calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation, it
+// fails until the user has chosen whether to keep that key and the listed keys.
 func (c *KeyChoice) Undo(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.Addition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
@@ -64,8 +64,8 @@ func (c *KeyChoice) Undo(s *program.Session, history *registry.Replay, d *wallet
 	return c.Require(s, d.Record, signers, listed)
 }
 
-// Require fails unless the user has chosen to keep the keys in doubt: the rotation keys signers, and those of listed that may
-// still sign in r.
+// Require returns an error if r keeps possibly compromised keys and --keep-keys was not given. Those keys are the rotation keys
+// in signers, and the keys in listed that can still sign in r.
 func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
 		SayWhichStay(s, listed, r)
@@ -94,7 +94,7 @@ func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jw
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 
-// SayWhichStay names the keys of listed that may still sign in r.
+// SayRemainingKeys prints which of the listed keys can still sign in r.
 func SayWhichStay(s *program.Session, listed []registry.Key, r *registry.Record) {
 	ids, described := staying(listed, r)
 	if ids == nil {
@@ -108,7 +108,7 @@ func SayWhichStay(s *program.Session, listed []registry.Key, r *registry.Record)
 	s.Say("these keys stay listed: %s. If a lost device or a thief has one, remove it: %s --remove ID", described, command)
 }
 
-// staying returns the IDs of the keys of listed that may still sign in r, and a text with their uses.
+// remainingKeys returns the IDs of the listed keys that can still sign in r, and a description that includes their uses.
 func staying(listed []registry.Key, r *registry.Record) (ids []string, described string) {
 	var texts []string
 	for _, k := range r.Keys {

@@ -51,7 +51,8 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
-// maxRepairSteps allows for an unanswered operation of an earlier run, the record, and a deactivation or move.
+// maxRepairSteps is the most operations that a repair sends: an unacknowledged one from an earlier run, the record itself, and a
+// deactivation or move.
 const maxRepairSteps = 3
 
 var errNothingToUndo = errtag.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
@@ -69,7 +70,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	}
 	defer c.Close()
 
-	s.ProofWait = 0 // each step is proved here
+	s.ProofWait = 0 // this function fetches the proof after each step itself
 	w := signing.Wallet(s)
 	t, err := w.Prove(ctx, c, id)
 	switch {
@@ -92,7 +93,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 		if err := signAgain(ctx, change, choice, id, t); err != nil {
 			return err
 		}
-		choice = KeyChoice{Keep: choice.Keep} // the dropped keys are gone
+		choice = KeyChoice{Keep: choice.Keep} // --rotation and --remove apply only to the first step
 		t, err = w.Prove(ctx, c, id)
 	}
 	if err != nil {
@@ -115,7 +116,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	return s.Did(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
-// checkRepaired fails if the repair has nothing more to sign, but the restore still has an effect. That is possible after a
+// checkRepaired returns an error if nothing is left to sign but the restore has not been fully repaired. That can happen after a
 // recovery or dcann passport check --accept, which both set the old proof aside.
 func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if err := revivedSheet(s, id, t); err != nil {
@@ -124,7 +125,8 @@ func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	return s.Wallet.CheckAcceptedLoss(id, t.Answer)
 }
 
-// revivedSheet fails if the passport still has a first key that the lost changes had replaced.
+// revivedSheet returns an error if the restore brought back a strongest rotation key (recovery sheet) that the lost changes had
+// replaced.
 func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil
@@ -173,7 +175,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 	return nil
 }
 
-// checkDestination asks the country of a lost transfer whether it can still take the passport.
+// checkDestination verifies that the destination country of a lost transfer can still accept the passport.
 func checkDestination(ctx context.Context, s *program.Session, source *client.Client, id registry.ID, to registry.Country) error {
 	destination, err := OpenDestination(ctx, s, source, to, "")
 	if err != nil {
@@ -189,7 +191,8 @@ func checkDestination(ctx context.Context, s *program.Session, source *client.Cl
 	return err
 }
 
-// sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.
+// sayLoss describes the operations lost in a restore. It also warns about later operations signed by a key that the owner had
+// removed or never listed.
 func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet.Proved) {
 	if t.Loss.Before == nil && t.Loss.Now != nil && len(t.Loss.Unsaved) == 0 {
 		sayLostErasure(s, t.Loss.Now)
@@ -211,7 +214,8 @@ func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet
 	}
 }
 
-// sayLostErasure names the commands that erase a passport again. A repair does not run them, because nothing undoes an erasure.
+// sayLostErasure prints the commands that erase a passport again. A repair does not run them itself, because an erasure cannot be
+// undone.
 func sayLostErasure(s *program.Session, restored *registry.Replay) {
 	passport := restored.Lineage()
 	if passport.Status == registry.Active {

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Node is the server of dcann serve.
+// NodeKind describes the server that dcann serve runs.
 var Node = settings.Kind{Name: "node", Words: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
 	NewStandalone: func() settings.Standalone { return new(nodeRole) }}
 
@@ -65,11 +65,11 @@ dropped, and their number is logged.`,
 	return c
 }
 
-// nodeRole has the settings of a node.
+// nodeRole holds the settings of a node.
 type nodeRole struct {
 	flags       nodeconfig.Settings
-	config      node.Config // Check sets it
-	nodesInFile bool        // neither a flag nor a variable lists the nodes
+	config      node.Config // set by Check
+	nodesInFile bool        // no flag or environment variable lists the nodes
 }
 
 func (r *nodeRole) Add(s *settings.Settings) {
@@ -95,7 +95,7 @@ func (r *nodeRole) Check(s *settings.Settings) (err error) {
 	return nil
 }
 
-// Load reads the checkpoint key in place of the node, which takes only PKCS#8 without a seal.
+// Load reads the checkpoint key on the node's behalf, because the node itself reads only unencrypted PKCS#8.
 func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	c := &r.config
 	s.Session.Keyring().SetUnattended()
@@ -103,14 +103,14 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 		return nil
 	}
 	if c.CheckpointSigner, err = s.Session.Keyring().ReadKey(c.CheckpointKey); err != nil {
-		c.CheckpointKey = "" // or forecast reports it again
+		c.CheckpointKey = "" // keeps forecast from reporting the same error
 		return errtag.Usagef("checkpoint-key: %w", err)
 	}
 	return nil
 }
 
-// forecast checks the node's files. It warns of a voter that is behind its backups, and of an empty node that will wait for
-// its operator, although no setting says so.
+// forecast checks the node's files before a start. It also warns if a voter's data is older than its backups, or if an empty node
+// will wait for its operator although no setting asks for that.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
 	all := append(c.CheckFiles(), s.Backups.Forecast(c.RegistryCountry(), c.Data))
@@ -145,7 +145,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 			if err := backups.CheckNoRegistry(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
-			return nil // a new registry may start before its operator has made the directory for backups
+			return nil // a new registry may start before the backup directory exists
 		}
 	}
 	return node.Open(ctx, c, p.Version, p.Log)

@@ -77,8 +77,8 @@ func runHealth(ctx context.Context, s *program.Session, args []string) error {
 	return showHealthOfOne(ctx, s, client, servers[0])
 }
 
-// showHealthOfOne prints the server's own text, which scripts match. The server's description goes to standard error, but only
-// in a terminal: cron would mail it after each run.
+// showHealthOfOne prints the server's response text unchanged, because scripts match it. The role, version and lag go to standard
+// error, and only in a terminal: cron would mail them after each run.
 func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Client, server *url.URL) error {
 	plain, err := awaitHealth(ctx, s, client, *server)
 	if err != nil {
@@ -106,10 +106,10 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	})
 }
 
-// nextURL matches a comma that does not belong to a URL's path or query.
+// nextURL matches a comma that separates two URLs, as opposed to one inside a path or query.
 var nextURL = regexp.MustCompile(`,[,\s]*((?i:https?)://|$)`)
 
-// parseServers reads URLs with commas between them.
+// parseServers parses a comma-separated list of URLs.
 func parseServers(list string) (servers []*url.URL, _ error) {
 	for _, text := range strings.Fields(nextURL.ReplaceAllString(list, " $1")) {
 		u, err := url.Parse(text)
@@ -160,7 +160,7 @@ func formatLag(seconds *float64) string {
 	return fmt.Sprintf("%.1fs", *seconds)
 }
 
-// showHealthOfAll asks all servers at once, so that a silent one delays no other.
+// showHealthOfAll queries all servers concurrently, so that an unresponsive server does not delay the others.
 func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Client, servers []*url.URL) error {
 	rows := make([]serverHealth, len(servers))
 	var asking sync.WaitGroup

@@ -60,7 +60,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 		}
 	}
 
-	verifies := s.Typed("trust") // DCANN_TRUST does not count: see proving.CheckRegistry
+	verifies := s.Typed("trust") // DCANN_TRUST is ignored: see proving.CheckRegistry
 	if verifies {
 		if err := useTrustedURLs(s, id.Country()); err != nil {
 			return err

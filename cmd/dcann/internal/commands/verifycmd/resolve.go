@@ -33,7 +33,8 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover returns cli.ErrNoTrust if answers are not to be verified. open calls proving.New or proving.NewForList.
+// prover creates the Prover by calling open, which wraps proving.New or proving.NewForList. It returns cli.ErrNoTrust if
+// responses are not to be verified.
 func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
@@ -178,7 +179,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	return err
 }
 
-// resolveUnverified prints what the node says.
+// resolveUnverified prints the node's responses without verifying them.
 func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) error {
 	s := opts.session
 	args := opts.args
@@ -198,7 +199,7 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 }
 
 func resolveDocument(ctx context.Context, s *program.Session, did string) error {
-	if id, err := input.ID(did); err == nil { // the node judges all others, such as DID URLs
+	if id, err := input.ID(did); err == nil { // pass anything else, such as a DID URL, to the node unchanged
 		did = string(id)
 	}
 	c, err := s.Network().Client()

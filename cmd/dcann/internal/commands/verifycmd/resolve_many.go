@@ -46,7 +46,7 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	return err
 }
 
-// believing returns a lists.Resolver that asks a node in batches, and verifies nothing.
+// unverifiedResolver returns a lists.Resolver that queries a node in batches, and verifies nothing.
 func believing(c *client.Client) lists.Resolver {
 	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		return c.Resolve(ctx, idsOf(items), func(l wire.ResolveLine) error {

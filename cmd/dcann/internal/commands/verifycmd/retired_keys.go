@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// unlistedSigner describes the key whose absence from the trust file has caused a refusal, or returns "" if the refusal has
-// another cause. It only explains. The bundle's date is no reason to trust that key, since a thief of the key chooses the date.
+// unlistedSigner describes the signing key whose absence from the trust file made verification fail, or returns "" if the failure
+// has another cause. The result is only for the error message. An old date in the bundle is no reason to trust the key, because a
+// thief of the key can choose the date.
 func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
 	checkpoint, err := b.Checkpoint()
 	if err != nil {

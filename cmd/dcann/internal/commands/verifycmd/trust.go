@@ -68,17 +68,17 @@ fails if a restored node has not started its new log.`,
 	return c
 }
 
-// statedLog is what the flags or a node say about a log.
+// logDescription describes a log, as given by the flags or reported by a node.
 type statedLog struct {
 	keys       []string
-	witnesses  string // a node's lines of a trust file; may be empty
-	checkpoint string // the node's latest, with its cosignatures; empty if no leader has confirmed one
+	witnesses  string // witness and quorum lines in trust file format; may be empty
+	checkpoint string // the node's latest, with cosignatures; empty unless a leader confirmed it
 }
 
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
 	var old []byte
-	if s.Command.Flags().Changed("from") { // even if it is empty, as from an unset variable
+	if s.Command.Flags().Changed("from") { // even if empty, such as from an unset shell variable
 		file, err := proving.ReadTrust(opts.from)
 		if err != nil {
 			return err
@@ -145,8 +145,8 @@ func registryURLs(trust *proof.Trust) (urls []string) {
 	return slices.Compact(urls)
 }
 
-// warnOfOtherURL warns if the trust file has a URL for the log of key that does not serve it, as that of a lost server. It is no
-// error, because the public has no access yet during a restore.
+// warnOfOtherURL warns if the trust file's URL for key does not serve that log, for example because the server was lost. This is
+// not an error, because during a restore the public URL is not yet reachable.
 func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	_, rest, _ := strings.Cut(file, "log "+key)
 	url, _, _ := strings.Cut(rest, "\n")
@@ -165,7 +165,7 @@ func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	}
 }
 
-// describeLog returns the log that the flags describe. Without them, it returns what the registry states.
+// describeLog returns the log given by --key and --origin. Without those flags, it queries the registry.
 func describeLog(ctx context.Context, opts *trustOptions) (log statedLog, _ error) {
 	s := opts.session
 	if (len(opts.keys) == 0) != (opts.origin == "") {
@@ -204,8 +204,8 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	return key, program.ConfigError(err)
 }
 
-// presentLog returns the log that a registry signs now. A restored node states the key of the ended log until its
-// first leader begins the new one. A linearizable read, as c makes them, waits for that leader.
+// currentLog returns the log that the registry currently signs. A restored node reports the old log's key until its first leader
+// starts the new log. c makes linearizable reads, which wait for that leader.
 func presentLog(ctx context.Context, s *program.Session, c *client.Client) (statedLog, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
@@ -242,19 +242,20 @@ func presentLog(ctx context.Context, s *program.Session, c *client.Client) (stat
 	return statedLog{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
-// unconfirmedLog returns the latest log that the nodes state without a proof. One of them must rule out a pending
-// restore, and none may report one. All are queried, because a node from before a restore may still run.
+// unconfirmedLog returns the newest log that the nodes report, when no leader can prove it. At least one node must report that no
+// restore is pending, and none may report a pending restore. It queries all nodes, because a node from before a restore may still
+// be running.
 func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (statedLog, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))
 	var work sync.WaitGroup
 	for i, url := range urls {
-		work.Go(func() { descriptions[i], _ = describeNode(ctx, s, url) }) // a node that is down states nothing
+		work.Go(func() { descriptions[i], _ = describeNode(ctx, s, url) }) // ignore a node that is down
 	}
 	work.Wait()
 
 	var key, witnesses string
-	var latestEpoch uint64
+	var latestTimeline uint64
 	ruledOut := false
 	isNew := false
 	for i, about := range descriptions {
@@ -268,13 +269,13 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 
 		stated := cmp.Or(about.CheckpointKey, about.NextCheckpointKey)
 		origin, _, _ := strings.Cut(stated, "+")
-		if _, epoch := proof.SplitOrigin(origin); stated != "" && epoch >= latestEpoch {
-			if epoch > latestEpoch || witnesses == "" { // a read replica may know none
+		if _, timeline := proof.SplitOrigin(origin); stated != "" && timeline >= latestTimeline {
+			if timeline > latestTimeline || witnesses == "" { // a read replica may not know the witnesses
 				witnesses = about.Witnesses
 			}
 			key = stated
 			isNew = about.CheckpointKey == ""
-			latestEpoch = epoch
+			latestTimeline = timeline
 		}
 	}
 
@@ -297,7 +298,7 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 	return statedLog{keys: []string{key}, witnesses: witnesses}, nil
 }
 
-// describeNode makes one request, since --retry has run out.
+// describeNode fetches a node's description without retrying, because --retry has already been used up.
 func describeNode(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
 	c, err := s.Network().ClientAt(url, "--registry", client.Options{Timeout: s.Timeout})
 	if err != nil {

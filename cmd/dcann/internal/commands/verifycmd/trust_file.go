@@ -1,6 +1,6 @@
 package verifycmd
 
-// This file writes the text of a trust file. Keys and witnesses may come from a node, which must not be able to add other lines.
+// This file generates trust files. Keys and witnesses may come from a node, which must not be able to inject other lines.
 
 import (
 	"cmp"
@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// firstTrust returns a trust file with these keys of one log. witnesses has the lines that a node states, or is empty.
+// firstTrust returns a new trust file for one log with the given keys. witnesses holds the witness and quorum lines that a node
+// reported, and may be empty.
 func firstTrust(keys []string, witnesses string) (string, error) {
 	logs, err := logLines(keys, "")
 	if err != nil {
@@ -24,8 +25,8 @@ func firstTrust(keys []string, witnesses string) (string, error) {
 	return logs + stated.QuorumLines(), nil
 }
 
-// replaceLogs returns the valid trust file old, with these keys of one log in place of its country's log lines. They take the URL
-// of the first line that they replace.
+// replaceLogs replaces one country's log lines in old, a valid trust file, with lines for keys, which all belong to one log. The
+// new lines keep the URL of the first replaced line.
 func replaceLogs(old string, keys []string) (string, error) {
 	country := countryOfKey(keys[0])
 	var text strings.Builder
@@ -54,7 +55,7 @@ func replaceLogs(old string, keys []string) (string, error) {
 	return text.String(), err
 }
 
-// replaceQuorum returns the valid trust file old, which has no witnesses, with these lines in place of its quorum.
+// replaceQuorum replaces the quorum line of old, a valid trust file without witnesses, with lines.
 func replaceQuorum(old, lines string) (string, error) {
 	var text strings.Builder
 	for line := range strings.Lines(old) {
@@ -68,7 +69,7 @@ func replaceQuorum(old, lines string) (string, error) {
 	return text.String(), err
 }
 
-// logLines returns a line for each key. url may be empty.
+// logLines returns a trust file's "log" line for each key. url may be empty.
 func logLines(keys []string, url string) (lines string, _ error) {
 	for _, key := range keys {
 		if _, err := proof.TrustOnly(key); err != nil {

@@ -1,6 +1,6 @@
 package verifycmd
 
-// This file compares the quorum of a trust file with the one that a registry collects.
+// This file compares a trust file's quorum with the quorum of cosignatures that the registry collects.
 
 import (
 	"errors"
@@ -21,8 +21,9 @@ var (
 		"pass the file that was published, or ask a voter with --registry")
 )
 
-// fitQuorum returns a trust file that the registry's proofs can satisfy, and that requires no less than its voters do. That is file
-// itself, or file with the registry's witnesses added, if it has none. A node can thus only strengthen a file.
+// fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the voters'.
+// The result is file itself or, if file has no witnesses, file with the registry's witnesses added. So a node can only strengthen
+// a file.
 func fitQuorum(file string, log statedLog) (fitted string, added bool, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
@@ -72,10 +73,10 @@ func fitQuorum(file string, log statedLog) (fitted string, added bool, _ error) 
 	return file, false, nil
 }
 
-// quorums are those of the operator's file and of the registry.
+// quorums compares the quorum in the operator's file (own) with the one that the registry reports (stated).
 type quorums struct {
 	own, stated *proof.Trust
-	statedNames map[string]string // by key
+	statedNames map[string]string // the registry's witness names, by key
 }
 
 // ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It tries the

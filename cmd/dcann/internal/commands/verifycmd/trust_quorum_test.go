@@ -40,7 +40,7 @@ func TestTrustFileIsNoWeakerThanRegistry(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		own, stated, checkpoint string
-		want                    string // empty: as own
+		want                    string // if empty, own is expected unchanged
 		err                     error
 	}{
 		"no witnesses":                 {own: none, stated: ""},

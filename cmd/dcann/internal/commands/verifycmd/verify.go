@@ -97,7 +97,8 @@ func runVerify(opts *verifyOptions) error {
 	return joinFailures(v.failures)
 }
 
-// joinFailures joins the errors of all files. An invalid file decides the exit code, so that a missing one cannot hide a forgery.
+// joinFailures joins the errors of all files. An invalid file takes precedence for the exit code, so that a missing file cannot
+// hide a forgery.
 func joinFailures(failures []error) error {
 	anyInvalid := slices.ContainsFunc(failures, func(err error) bool { return program.ExitCode(err) == program.ExitRefused })
 	for i, err := range failures {
@@ -108,13 +109,13 @@ func joinFailures(failures []error) error {
 	return errors.Join(failures...)
 }
 
-// verifying collects the result of each argument.
+// verifying holds the state of one run of dcann verify, and collects each argument's result.
 type verifying struct {
 	session *program.Session
 	atSeal  bool
 
 	bundles  []verified
-	grants   []grantFile // they are checked after all bundles
+	grants   []grantFile // checked after all bundles
 	valid    []render.ProvedView
 	failures []error
 }
@@ -124,7 +125,8 @@ type grantFile struct {
 	file string
 }
 
-// addFile checks a bundle, or notes a grant. It returns only an error that leaves no result standing.
+// addFile verifies a bundle, or queues a grant. It records a file's own failure in v.failures, and returns an error only if the
+// problem invalidates all results.
 func (v *verifying) addFile(file string) error {
 	text, err := readArgument(v.session, file)
 	if err != nil {
@@ -149,7 +151,7 @@ func (v *verifying) addFile(file string) error {
 		return nil
 	}
 	for _, earlier := range v.bundles {
-		if err := checkAgreement(earlier, proved); err != nil { // either may be the false one
+		if err := checkAgreement(earlier, proved); err != nil { // either bundle could be the forged one
 			return fmt.Errorf("%s: %w", file, err)
 		}
 	}
@@ -163,7 +165,7 @@ func (v *verifying) checkGrants() {
 	aFileFailed := len(v.failures) > 0
 	for _, g := range v.grants {
 		view, err := verifyGrant(g.Grant, v.bundles, v.session.Now(), v.atSeal)
-		if aFileFailed && newestAbout(g.Iss, v.bundles) == nil { // the user may have named that bundle
+		if aFileFailed && newestAbout(g.Iss, v.bundles) == nil { // the failed file may have been this grant's bundle
 			err = fmt.Errorf("grant %s is not verified, since there is no valid bundle of %s", g.Name, g.Iss)
 		}
 
@@ -219,7 +221,7 @@ type verified struct {
 	bundle *proof.Bundle
 }
 
-// whole returns the bundle's record if the bundle has its whole history, and "" otherwise.
+// wholeHistoryID returns the ID of the bundle's record if the bundle contains its whole history, and "" otherwise.
 func (v verified) whole() registry.ID {
 	r := v.bundle.Record
 	if r == nil || r.From != 0 {
@@ -231,12 +233,12 @@ func (v verified) whole() registry.ID {
 	return ""
 }
 
-// checkAgreement refuses two bundles that contradict each other, in whichever order they come.
+// checkAgreement returns an error if two bundles contradict each other. The order of the arguments does not matter.
 func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	if a.Origin == b.Origin && a.Size >= b.Size { // checking that a longer log extends a shorter one needs its tiles
+	if a.Origin == b.Origin && a.Size >= b.Size { // if b were longer, this check would need its tiles
 		return b.Extends(a.Checkpoint, nil)
 	}
 	if id := a.whole(); id != "" && id == b.whole() {
@@ -245,7 +247,8 @@ func checkAgreement(a, b verified) error {
 	return nil
 }
 
-// readArgument returns the text of an argument, which is a grant or names a file. Its errors name that file.
+// readArgument returns arg itself if it is a grant, and otherwise the contents of the file that it names. Errors include the file
+// name.
 func readArgument(s *program.Session, arg string) ([]byte, error) {
 	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token {
 		return []byte(token), nil
@@ -255,7 +258,7 @@ func readArgument(s *program.Session, arg string) ([]byte, error) {
 
 // parseBundleOrGrant returns either a bundle or a grant.
 func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
-	if plain, err := input.JSON(text); err == nil { // otherwise the parser says what is wrong
+	if plain, err := input.JSON(text); err == nil { // on error, let the parsers below report the problem
 		text = plain
 	}
 	b, notBundle := proof.ParsePages(text)
@@ -271,7 +274,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	switch {
 	case notGrant == nil:
 		return nil, g, nil
-	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a broken bundle has signed texts too
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a malformed bundle also contains JWTs
 		return nil, nil, notBundle
 	case signed != "":
 		return nil, nil, fmt.Errorf("it is a signed JWT, but not a valid grant: %w", notGrant)

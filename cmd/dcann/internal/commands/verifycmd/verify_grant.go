@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// verifyGrant checks a grant against the newest of the bundles that are about its passport. With atSeal, the grant must
-// have been valid at that bundle's time, and otherwise now.
+// verifyGrant checks a grant against the newest bundle for its passport. The grant must be valid now or, with atSeal, at that
+// bundle's time.
 func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProvedView, error) {
 	passport := newestAbout(g.Iss, bundles)
 	if passport == nil {

@@ -20,11 +20,11 @@ type watchOptions struct {
 	given    func(flag string) bool // whether the command line has a flag
 	untilNow bool
 
-	// For the journal.
+	// Flags for streaming a registry's log.
 	after string
 	seals bool
 
-	// For answers.
+	// Flags for watching lookup results.
 	resolveFlags
 	answers bool
 	table   bool

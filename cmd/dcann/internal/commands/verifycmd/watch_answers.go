@@ -56,7 +56,7 @@ or a country is not trusted.
 Without --state, a list is identified by its file name. A piped list that has changed continues from
 the last results of any piped list, so give each job that pipes a list its own --state.`
 
-// watchAnswers resolves a list, and prints how the answers change.
+// watchAnswers resolves a list of identifiers repeatedly, and prints the changes to the results.
 func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	s := opts.session
 	if opts.every < 0 {
@@ -91,7 +91,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			return answersOf(ctx, r.Items, p.EachWith(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
-			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
+			// Ignore refresh errors: the old zone stays in use, and the results show when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
 	case !errors.Is(err, cli.ErrNoTrust):
@@ -135,7 +135,7 @@ func (opts *watchOptions) namedLists() []string {
 	return slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsList(arg) })
 }
 
-// answersOf is watch.Env.Resolve. The Source of each answer is a lists.Answer.
+// answersOf implements watch.Env.Resolve. The Source of each answer is a lists.Answer.
 func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.Answer, _ error) {
 	items := make([]lists.Item, len(watched))
 	for i, it := range watched {
@@ -189,8 +189,8 @@ func printEvent(s *program.Session, e watch.Event) error {
 	}{e, e.ID})
 }
 
-// readList reads the identifiers of the list, and warns of the rows that have none. An empty cell is not malformed: an export
-// of customers has one for each who has no passport.
+// readList reads the identifiers to watch, and warns about rows without one. An empty cell is not counted as malformed, because a
+// customer export has one for each customer without a passport.
 func (opts *watchOptions) readList() (watch.List, error) {
 	s := opts.session
 	list := watch.List{Version: watch.VersionOf(opts.namedLists())}
@@ -226,7 +226,7 @@ func (opts *watchOptions) readList() (watch.List, error) {
 				s.Say("WARNING: line %d is not watched: %v", it.Line, it.Err)
 			}
 		case !seen[it.ID]:
-			id := registry.ID(strings.Clone(it.Text)) // or the whole row stays in memory
+			id := registry.ID(strings.Clone(it.Text)) // a substring would keep the whole row in memory
 			seen[id] = true
 			list.Items = append(list.Items, watch.Item{ID: id, Line: it.Line})
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/watch"
 )
 
-// watchJournal prints the journal of one registry.
+// watchLog streams one registry's log to standard output.
 func watchJournal(ctx context.Context, opts *watchOptions) error {
 	s := opts.session
 	var ids []registry.ID
@@ -38,7 +38,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	}
 
 	out := journalOutput{session: s, printed: from.Next}
-	journal := watch.Journal{
+	reader := watch.Journal{
 		Registry: reg, IDs: ids,
 		Linearizable: func() (*client.Client, error) { return s.Network().ClientThatReads(wire.Linearizable) },
 		Follow: client.Follow{
@@ -47,20 +47,20 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 			Parted:       out.parted,
 		},
 	}
-	err = journal.Read(ctx, out.event)
+	err = reader.Read(ctx, out.event)
 	if ctx.Err() != nil {
 		return nil // interrupted: the usual end of dcann watch
 	}
 	return err
 }
 
-// journalOutput prints changes, and takes back those that a restore has lost.
+// logOutput prints a registry's changes, and retracts any that a restore has lost.
 type journalOutput struct {
 	session *program.Session
-	printed uint64 // no change at this position or a later one was printed, by this run or the one that it continues
+	printed uint64 // first log position not printed by this run or the one that it resumes
 }
 
-// parted reports that the changes printed after last, if there are any, are no longer in the journal.
+// parted tells the user to discard the changes printed after last, if any, because the registry's log has lost them.
 func (o *journalOutput) parted(last wire.Cursor, why error) {
 	if o.printed <= last.Next {
 		return

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A watch of one record skips the seals and other records' changes that follow its last one.
+// A watch of one record skips seals and other records' changes, so the loss of only such entries needs no retraction.
 func TestWatchTakesBackOnlyWhatItPrinted(t *testing.T) {
 	for kept, want := range map[uint64]bool{3: true, 4: false, 5: false} {
 		var stdout strings.Builder

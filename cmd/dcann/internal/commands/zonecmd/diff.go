@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/federation/board"
 )
 
-// showProposal prints what p changes in the zone base, and who must still sign. base is nil for the first proposal.
+// showProposal prints the changes that p makes to the zone base, and who must still sign. base is nil for the first proposal.
 // path is the proposal's file.
 func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := append(p.Changes(base), p.Warnings(base)...)
@@ -30,8 +30,8 @@ func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, 
 	})
 }
 
-// publishCommand returns the command that publishes the proposal at path. The first proposal in a directory of dcann country
-// init is published by dcann country pack. Such a directory has the settings of the zone's keeper.
+// publishCommand returns the command that publishes the proposal at path. That is dcann country pack for the first proposal in a
+// directory created by dcann country init, which is recognised by the keeper's settings file.
 func publishCommand(base *federation.Zone, path string) string {
 	dir := filepath.Dir(path)
 	for _, pattern := range []string{"etc/dcann/zone.env", "*/etc/dcann/zone.env"} {

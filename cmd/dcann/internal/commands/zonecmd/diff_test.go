@@ -35,7 +35,7 @@ func TestDiffShowsEveryField(t *testing.T) {
 	}
 }
 
-// collectFields adds the scalar fields below v. It gives each slice one element.
+// collectFields adds the scalar fields nested in v to fields. It sets each slice to one element.
 func collectFields(fields map[string]reflect.Value, name string, v reflect.Value) {
 	switch {
 	case v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[time.Time]():
@@ -62,7 +62,7 @@ func changeValue(t *testing.T, v reflect.Value) {
 		v.SetBool(!v.Bool())
 	case reflect.Struct:
 		v.Set(reflect.ValueOf(v.Interface().(time.Time).Add(time.Hour)))
-	case reflect.Map: // the same key gets another value
+	case reflect.Map: // change the value under the same key
 		key := reflect.Zero(v.Type().Key())
 		value := reflect.New(v.Type().Elem()).Elem()
 		if v.IsNil() {

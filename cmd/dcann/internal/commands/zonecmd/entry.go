@@ -85,7 +85,7 @@ func (o *entryOptions) add(f *pflag.FlagSet) {
 	f.BoolVar(&o.offline, "offline", false, "do not probe the endpoints")
 }
 
-// parse checks the flags, and completes the entry from those that need no file.
+// parse validates the flags, and fills in the parts of the entry that do not require reading a file.
 func (o *entryOptions) parse() error {
 	entry := &o.entry
 	entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(o.cosigner, "@")

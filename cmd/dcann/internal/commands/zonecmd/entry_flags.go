@@ -1,6 +1,6 @@
 package zonecmd
 
-// This file has the flags with which an operator names keys to add to the zone, or to end there.
+// This file defines the dcann zone entry flags that add keys to the zone or drop them from it.
 
 import (
 	"slices"
@@ -26,7 +26,7 @@ func (k *keyFlags) add(f *pflag.FlagSet) {
 		"end this accreditation or checkpoint `key`: a key file, a Multikey, or a log's key as in a trust file")
 }
 
-// apply changes an entry that has the keys in use.
+// apply adds and drops keys according to the flags. entry must already list the keys in use.
 func (k *keyFlags) apply(s *program.Session, entry *board.Entry) error {
 	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
 	for _, arg := range k.accreditation {
@@ -61,7 +61,8 @@ func (k *keyFlags) apply(s *program.Session, entry *board.Entry) error {
 	return nil
 }
 
-// dropKey adds one value of --drop-key to the entry. A key file does not say what its key is for, so it is dropped in both roles.
+// dropKey adds one --drop-key value to entry.Drop. A key file does not show the key's role, so it is dropped both as an
+// accreditation key and as a checkpoint key.
 func dropKey(s *program.Session, entry *board.Entry, arg, origin string) error {
 	forms := []string{input.Trim(arg)}
 	if !strings.HasPrefix(forms[0], origin+"+") {
@@ -84,7 +85,8 @@ func dropKey(s *program.Session, entry *board.Entry, arg, origin string) error {
 	return nil
 }
 
-// readKey returns a public key, and its form as a key of the log origin. That is empty if the key cannot sign a log.
+// readKey reads a public key. logKey is the same key as a verifier key for the log named origin, or empty if the key cannot sign
+// a log.
 func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey string, _ error) {
 	key, _, err := s.Keyring().PublicKey(arg)
 	if err != nil {
@@ -98,7 +100,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	return key, logKey, nil
 }
 
-// lists reports whether an entry has a key, as an accreditation key or as that of a log.
+// lists reports whether entry lists key as an accreditation key or a checkpoint key.
 func lists(entry *board.Entry, key string) bool {
 	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
 		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })

@@ -19,11 +19,11 @@ import (
 	"github.com/dcann/dcann/internal/server"
 )
 
-// Keeper is the server of dcann zone keep.
+// KeeperKind describes the server that dcann zone keep runs.
 var Keeper = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
 	Needs: []string{"dir"}, Short: settings.OnlyShared, LogAsOutput: true, New: func() settings.Role { return new(keeperRole) }}
 
-// keeperRole is the role of dcann zone keep.
+// keeperRole implements settings.Role for dcann zone keep.
 type keeperRole struct {
 	dir, keyName string
 	once         bool
@@ -64,7 +64,7 @@ stores a copy under --data, ideally on another disk, and never signs anything ol
 	return c
 }
 
-// printUnit prints a unit that has the keeper's flags on its command line.
+// printUnit prints a systemd unit that runs the keeper with the flags given.
 func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	value := func(name string) string { return c.Flag(name).Value.String() }
 	const needFile = "config tls-cert tls-key ready-file log-format log-level shutdown-delay shutdown-grace trusted-proxies"

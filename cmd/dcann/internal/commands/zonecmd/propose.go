@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// changes are the flags that say what a proposal changes.
+// changes holds the flags that describe a proposal's changes.
 type changes struct {
 	*program.Session
 	flags *pflag.FlagSet
@@ -227,7 +227,7 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 	return nil
 }
 
-// readEntry reads the file of --country.
+// readEntry reads a --country file.
 func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
 	if err := c.ReadWritten(path, federation.MaxRole, &entry); err != nil {
 		return entry, fmt.Errorf("--country (see dcann zone propose --help): %w", err)
@@ -241,7 +241,7 @@ func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
 	return entry, nil
 }
 
-// merge returns the country as the entry from path leaves it.
+// merge applies entry, read from path, to the country's published entry in base, and returns the result.
 func (c *changes) merge(path string, entry board.Entry, base *federation.Zone) (federation.Country, error) {
 	if base == nil {
 		return entry.Country, nil

@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// status is what dcann zone status and verify print.
+// status is the output of dcann zone status and dcann zone verify.
 type status struct {
 	Roles     [4]federation.Role           `json:"roles"`
 	Warnings  []string                     `json:"warnings"`
@@ -35,13 +35,13 @@ type status struct {
 	Inspected map[registry.Country]finding `json:"inspected,omitempty"`
 }
 
-// finding is what a look at one registry has shown.
+// finding is the result of inspecting one registry.
 type finding struct {
 	Kind     resolver.Kind `json:"kind,omitzero"` // empty if all is well
 	Detail   string        `json:"detail"`
 	Evidence string        `json:"evidence,omitzero"` // path of a file for dcann evidence
 
-	NodeWarnings []string `json:"nodeWarnings,omitempty"` // from /readyz, after a failure; unverified
+	NodeWarnings []string `json:"nodeWarnings,omitempty"` // from /readyz, fetched after a failure; unverified
 }
 
 func statusOf(z *federation.Zone, now time.Time) status {
@@ -111,7 +111,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 	return c
 }
 
-// inspect looks at all registries that serve, 16 at a time.
+// inspect checks the registry of every serving country, 16 at a time.
 func inspect(ctx context.Context, s *program.Session, zone *federation.Follower) map[registry.Country]finding {
 	r := resolver.New(zone, resolver.Options{Cache: s.ResolverDir(), Timeout: s.Timeout, Now: s.Now})
 	found := map[registry.Country]finding{}
@@ -180,13 +180,13 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 			return err
 		}
 
-		transport, _ := s.Network().Transport() // Config has read the same settings
+		transport, _ := s.Network().Transport() // flags.Config has already validated these settings
 		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute)+s.Retry)
 		defer cancel()
 
 		var all []*federation.Zone
-		for _, place := range config.Sources {
-			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(place, s.Network().Retrying(transport)), s.Now())
+		for _, source := range config.Sources {
+			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(source, s.Network().Retrying(transport)), s.Now())
 			for _, other := range all {
 				if err == nil && z.Version.Contradicts(other.Version) {
 					err = z.CheckBoardFollows(other)
@@ -194,7 +194,7 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 			}
 			all = append(all, z)
 			if err != nil {
-				return program.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
+				return program.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(source), err))
 			}
 		}
 		return statusOf(all[0], s.Now()).show(s)
@@ -229,7 +229,7 @@ only for the earlier history of moved passports.`,
 		if f.Zone().Find(code) == nil {
 			return registry.Errorf(registry.NotFound, "the root zone has no country %.8q", code)
 		}
-		if err != nil { // evidence against a suspended country must still be checked
+		if err != nil { // only warn: the file is needed to check evidence against a suspended country
 			s.Say("WARNING: %v", err)
 		}
 
@@ -246,7 +246,8 @@ only for the earlier history of moved passports.`,
 	return c
 }
 
-// formerLogLines returns the lines for the logs that a passport may have left, as far as the trust file of home lacks them.
+// formerLogLines returns trust file lines for the logs in which a passport may have earlier history, and which the trust file of
+// country home omits: other countries' logs and ended logs.
 func formerLogLines(z *federation.Zone, home registry.Country) string {
 	var lines strings.Builder
 	for _, c := range z.Countries.Countries {

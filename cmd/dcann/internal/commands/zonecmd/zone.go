@@ -1,5 +1,4 @@
-// Package zonecmd is dcann zone: the commands of the board that signs the root zone, and of everybody who looks
-// at it.
+// Package zonecmd implements dcann zone: the commands with which the board signs the root zone, and others inspect it.
 package zonecmd
 
 import (
@@ -96,7 +95,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
 		defer beside.Close()
-		_ = beside.Lock() // or one of two signers at a time is lost
+		_ = beside.Lock() // otherwise concurrent signers overwrite each other's signature
 
 		p, err := readProposal(args[0])
 		if err != nil {
@@ -146,12 +145,12 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 		return err
 	}
 
-	// Two signed proposals of one version are a split zone.
+	// Refuse to sign two different proposals for one version, which would fork the zone.
 	var version int64
 	var digest string
 	note := key.File + ".signed"
 	last, _ := os.ReadFile(note)
-	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no note
+	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no .signed file
 	conflicts := p.Version == version && p.Digest(base) != digest
 	if p.Version < version || (conflicts && !instead) {
 		return registry.Errorf(registry.Conflict, "the file %s says that you have signed another proposal, for version %d, "+
@@ -206,7 +205,8 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	return c
 }
 
-// readCopies returns the first proposal with the signatures of all. Those for another proposal do not count.
+// readCopies reads separately signed copies of a proposal, and returns the first with all their signatures merged. Signatures
+// made for a different proposal do not count towards the threshold.
 func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
 		return nil, errtag.Usagef("dcann zone publish expects the file of a proposal")

@@ -1,2 +1,2 @@
-// Package render prints records, proofs and tables for people.
+// Package render formats records, proofs and tables as human-readable text.
 package render

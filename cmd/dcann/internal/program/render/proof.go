@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ProvedView is what a verified bundle proves, for programs and in words.
+// ProofSummary describes what a verified bundle proves, both in structured fields and in sentences.
 type ProvedView struct {
 	About  string    `json:"about"` // an identifier, a subject, or else the origin
 	Origin string    `json:"origin"`
@@ -24,14 +24,14 @@ type ProvedView struct {
 	AsOf   wire.Time `json:"asOf"`
 	Quorum string    `json:"quorum"`
 
-	Status    string             `json:"status,omitzero"` // of a record; "absent" if the log has no entry of it
+	Status    string             `json:"status,omitzero"` // the record's status; "absent" if it is not in the log
 	OrgStatus registry.OrgStatus `json:"standing,omitzero"`
 	Head      registry.OpID      `json:"head,omitzero"`
 	Version   registry.OpID      `json:"version,omitzero"`
 	Record    jsontext.Value     `json:"record,omitzero"` // as signed
 	Strands   []provedStrand     `json:"strands,omitempty"`
 
-	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then its name
+	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then the grant ID
 	Warnings []string       `json:"warnings,omitempty"`
 
 	Proved    []string `json:"proved"`
@@ -45,7 +45,7 @@ type provedStrand struct {
 	Withheld  registry.Withheld `json:"withheld,omitzero"`
 }
 
-// ViewOfProof says what a verified bundle proves.
+// SummariseProof describes what a verified bundle proves.
 func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
 	v.AddProved("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
@@ -73,7 +73,7 @@ func (v *ProvedView) AddProved(format string, args ...any) {
 	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
 }
 
-// AddNotProved adds a claim that the bundle leaves open.
+// AddNotProved adds a claim that the bundle does not prove.
 func (v *ProvedView) AddNotProved(format string, args ...any) {
 	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
 }
@@ -174,7 +174,7 @@ func (v *ProvedView) addStrands(strands []proof.Strand) {
 	}
 }
 
-// Write writes the view as text.
+// Write writes the summary as text.
 func (v *ProvedView) Write(w io.Writer) {
 	_ = program.PrintLine(w, "%s", v.About)
 	for i, text := range v.Proved {

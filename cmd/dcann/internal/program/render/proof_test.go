@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// One country's proof cannot show the endpoint of a vault abroad. That must not read like a revoked vault.
+// One country's proof cannot show the endpoint of a foreign vault. The output must not make that vault look revoked.
 func TestVaultAbroadDoesNotLeadNowhere(t *testing.T) {
 	t.Parallel()
 	for why, nowhere := range map[registry.Withheld]bool{registry.ProviderForeign: false, registry.ProviderRevoked: true} {

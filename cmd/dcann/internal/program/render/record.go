@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// shownRecord is the part of a signed record that is shown to people. It is not verified. A wallet builds on
-// the verified history instead (client.Replay).
+// shownRecord holds the fields of a signed record that are displayed. It is not verified. A wallet builds on the verified history
+// instead (client.Replay).
 type shownRecord struct {
 	Rotation []jws.Multikey `json:"rotation"`
 	Keys     []registry.Key `json:"keys"`
@@ -33,7 +33,7 @@ type shownRecord struct {
 	Uses         []registry.Purpose  `json:"uses"`
 }
 
-// Shown decodes the parts of a record that are shown to people.
+// DisplayFields decodes the fields of a record that are displayed to users.
 func Shown(r wire.Record) (s shownRecord) {
 	if len(r.Record) > 0 {
 		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
@@ -41,7 +41,7 @@ func Shown(r wire.Record) (s shownRecord) {
 	return s
 }
 
-// ShowRecord prints the record that arg names, as fetch returns it.
+// ShowRecord parses the identifier in arg, fetches its record with fetch, and prints it.
 func ShowRecord(ctx context.Context, s *program.Session, arg string,
 	fetch func(*client.Client, context.Context, registry.ID) (wire.Record, error)) error {
 	id, err := program.ParseID(arg)
@@ -61,7 +61,7 @@ func ShowRecord(ctx context.Context, s *program.Session, arg string,
 	return s.Show(r, func(w io.Writer) { WriteLookup(w, r) })
 }
 
-// Caveats returns the reasons why a resolver's answer may be out of date. p is nil in a node's answer.
+// Caveats returns the reasons why a resolver's response may be out of date. p is nil in a node's response.
 func Caveats(p *wire.Proof) (all []string) {
 	if p == nil {
 		return nil
@@ -78,15 +78,16 @@ func Caveats(p *wire.Proof) (all []string) {
 	return all
 }
 
-// PrivateByDefault explains a passport without public strands. It is the same whether or not the holder has private ones.
+// PrivateByDefaultNote is printed for a passport without public strands. The text is the same whether or not the holder has
+// private strands.
 const PrivateByDefault = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
 
-// ShowsNoStrand reports whether r is an active passport without a public strand.
+// HasNoPublicStrand reports whether r is an active passport without a public strand.
 func ShowsNoStrand(r wire.Record) bool {
 	return r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
 }
 
-// WriteLookup is WriteRecord for a reader who sees only the public strands. It says why there may be none.
+// WriteLookup is like WriteRecord, for a user who can see only public strands. If there are none, it adds PrivateByDefaultNote.
 func WriteLookup(w io.Writer, r wire.Record) {
 	WriteRecord(w, r)
 	if ShowsNoStrand(r) {
@@ -108,7 +109,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	for _, caveat := range Caveats(r.Proof) {
 		line("WARNING", "%s", caveat)
 	}
-	if r.Head == "" { // a proof of erasure says no more
+	if r.Head == "" { // an erased record has no further details
 		return
 	}
 
@@ -162,7 +163,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	program.PrintNamed(w, 16, rows)
 }
 
-// LeadsTo returns the endpoints of a strand, or the reason why they are withheld.
+// StrandEndpoints returns the endpoints of a strand, or the reason why they are withheld.
 func LeadsTo(s wire.Strand) string {
 	if s.Withheld != "" {
 		return fmt.Sprintf("withheld: %s (provider %s)", s.Withheld, s.Provider)
@@ -176,7 +177,7 @@ func OrganisationLine(r wire.Record) string {
 	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
 }
 
-// Uses joins the uses of a key with commas.
+// KeyUses joins the uses of a key with commas.
 func Uses(list []registry.Use) string {
 	texts := make([]string, len(list))
 	for i, u := range list {
@@ -185,8 +186,8 @@ func Uses(list []registry.Use) string {
 	return strings.Join(texts, ", ")
 }
 
-// Status returns the status of a record as people read it. An organisation whose record has not ended has the status
-// of its accreditation, so it is active only while it is accredited.
+// Status returns a record's status for display. For an organisation whose record is active, that is its accreditation status, so
+// it shows as active only while it is accredited.
 func Status(r wire.Record) string {
 	if r.Organisation != nil && r.Status == registry.Active {
 		return string(r.Organisation.Status)

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// RestoredMeans explains the event of a receipt.
+// RestoredReceiptNote explains a receipt that records a restore of the vault.
 const RestoredMeans = "the vault was restored from a backup, and may have lost receipts before this one"
 
-// Gives describes what an offer gives in return.
+// OfferConsideration describes what an offer gives in return for the data.
 func Gives(o *grant.Offer) string {
 	if o.Consideration == nil {
 		return "nothing"
@@ -20,7 +20,8 @@ func Gives(o *grant.Offer) string {
 	return o.Consideration.String()
 }
 
-// ShowTable shows a list: as JSON, or as a table with a row for each element. An empty table has no head.
+// ShowTable prints list as JSON, or as a table with one row per element. head holds the tab-separated headings, which an empty
+// table omits.
 func ShowTable[T any](s *program.Session, list []T, head string, row func(T) []string) error {
 	return s.Show(list, func(w io.Writer) { WriteTable(w, list, head, row) })
 }
@@ -36,7 +37,7 @@ func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string)
 	}
 }
 
-// When formats a time as RFC 3339 in UTC.
+// FormatTime formats a time as RFC 3339 in UTC.
 func When(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // Join is strings.Join for any type of string.

@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// splitEntries splits values that hold several entries, as an environment variable must. A comma separates entries only if
-// beginsEntry accepts the text after it, since "50,000" and a court's reference have commas too.
+// splitEntries splits values that hold several comma-separated entries, as in an environment variable. A comma is a separator
+// only if beginsEntry accepts the text after it, because "50,000" and court references contain commas too.
 func splitEntries(values []string, beginsEntry func(string) bool) (entries []string) {
 	for _, value := range values {
 		value = strings.Trim(input.Trim(value), ",")
 		if value == "" {
 			continue
 		}
-		for i, piece := range strings.Split(value, ",") {
-			if i == 0 || beginsEntry(piece) {
-				entries = append(entries, piece)
+		for i, part := range strings.Split(value, ",") {
+			if i == 0 || beginsEntry(part) {
+				entries = append(entries, part)
 			} else {
-				entries[len(entries)-1] += "," + piece
+				entries[len(entries)-1] += "," + part
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func splitEntries(values []string, beginsEntry func(string) bool) (entries []str
 }
 
 func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error) {
-	hasNumber := func(piece string) bool { return strings.Contains(piece, "=") }
+	hasNumber := func(part string) bool { return strings.Contains(part, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
 		if program.IsNever(value) {
@@ -53,7 +53,7 @@ func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error)
 }
 
 func parseWithhold(values []string) (all []wire.Withholding, _ error) {
-	hasID := func(piece string) bool { return strings.Contains(strings.ToLower(piece), "did:") }
+	hasID := func(part string) bool { return strings.Contains(strings.ToLower(part), "did:") }
 	for _, entry := range splitEntries(values, hasID) {
 		key, value, _ := strings.Cut(entry, "=")
 		id, err := input.ID(key)

@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// Clock stands in for the machine's clocks if it is not nil. Tests in virtual time set it, since the time since boot is real.
+// Clock, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the time since boot would otherwise be
+// real.
 var Clock clock.Clocks
 
 // Settings are the flags of dcann serve: the settings of node.Config, and how the process logs and reports

@@ -4,5 +4,5 @@ package nodeconfig
 
 import "github.com/dcann/dcann/node"
 
-// parts replaces no part of a node. A binary for scripts/e2e/chaos can have faulty parts (parts_chaos.go).
+// parts returns no overrides. A binary built for scripts/e2e/chaos injects faulty parts instead: see parts_chaos.go.
 func parts() node.Parts { return node.Parts{} }

@@ -18,10 +18,10 @@ func ConfigOf(a *program.Session, file string) (node.Config, error) {
 	return config, err
 }
 
-// SettingsOf is ConfigOf for a command that also needs the node's backups.
+// SettingsOf is like ConfigOf, but also returns the node's backup settings.
 func SettingsOf(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
 	s, err := SettingsFrom(func(flags *pflag.FlagSet) error {
-		_ = flags.Set("config", file) // any text is valid
+		_ = flags.Set("config", file) // cannot fail for a string flag
 		return settings.Configure(a, flags)
 	})
 	return s.Config, s.Backups, err
@@ -33,7 +33,7 @@ func ReadConfig(path string) (node.Config, error) {
 	return s.Config, err
 }
 
-// FilesOf returns the files that the settings in a file name for reading. path must be absolute.
+// InputFiles returns the files that a node reads according to the settings file at path, which must be absolute.
 func FilesOf(path string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	new(Settings).Add(flags)
@@ -50,13 +50,13 @@ func FilesOf(path string) ([]string, error) {
 	return files, nil
 }
 
-// ParseConfig is ReadConfig for the text of a file that may not be at path yet.
+// ParseConfig is like ReadConfig, but reads the contents from text. The file need not exist at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
 	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
 	return s.Config, err
 }
 
-// SettingsFrom returns the checked settings, after set has given their flags values.
+// SettingsFrom creates a node's flags, calls set to assign their values, and returns the validated settings.
 func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
 	var s Settings
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
@@ -79,7 +79,8 @@ func IsGiven(a *program.Session, f *pflag.Flag) bool {
 	return f.Changed
 }
 
-// NodesReader returns node.Parts.ListedNodes for a settings file, or nil for a pipe, which can be read only once.
+// NodesReader returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns nil if
+// path is not a regular file, because a pipe can be read only once.
 func NodesReader(path string) func() ([]peerrpc.Peer, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
