@@ -100,7 +100,7 @@ export async function readGrant(text) {
   } else {
     ensure(
       isID(content.grantee.id) && isTime(content.grantee.epoch) && isNonce(content.nonce),
-      'expected the company's id and epoch in grantee, and a nonce',
+      "expected the company's id and epoch in grantee, and a nonce",
     )
   }
 

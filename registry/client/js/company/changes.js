@@ -36,7 +36,7 @@ export async function readFeed(signal, vaults, provider, cursor) {
     check(isValid && advances, 'wrong-gate', 'the gate returned an invalid page of its grant feed')
 
     for (const line of receipts) {
-      const context = "the grant feed has an invalid receipt"
+      const context = 'the grant feed has an invalid receipt'
       const { payload } = await convertRefusal(() => split(line?.receipt), context, 'wrong-gate')
       if (ends(payload.event) && isName(payload.grant)) names.add(payload.grant)
     }
