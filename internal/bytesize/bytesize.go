@@ -1,4 +1,4 @@
-// Package bytesize formats sizes for people.
+// Package bytesize formats byte counts in human-readable form.
 package bytesize
 
 import (

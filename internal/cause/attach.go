@@ -13,7 +13,7 @@ func (c Cause) Attach(err error) error {
 	return &withCause{err: err, cause: Among(c, err)}
 }
 
-// AttachRemote is like Attach, for the code that another server has sent: see Remote.
+// AttachRemote is like Attach, but takes a cause code received from another server. See Remote.
 func AttachRemote(code string, err error) error {
 	return &withCause{err: err, cause: Among(Remote(code), err)}
 }
@@ -21,7 +21,7 @@ func AttachRemote(code string, err error) error {
 // Errorf is like fmt.Errorf, and attaches c, unless an argument has a more specific cause.
 func (c Cause) Errorf(format string, args ...any) error { return c.Attach(Errorf(format, args...)) }
 
-// Errorf is like fmt.Errorf, and attaches the cause of its arguments: see Among.
+// Errorf is like fmt.Errorf, and attaches the most specific cause among its arguments. See FromArgs.
 func Errorf(format string, args ...any) error {
 	return &withCause{err: fmt.Errorf(format, args...), cause: Among(args...)}
 }
@@ -32,8 +32,8 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return As(w.cause, target) }
 
-// As implements the method As for an error type that holds a cause in the field held, which may be nil. It lets this package
-// find that cause, and errors.As nothing else.
+// As helps to implement the As method of an error type that stores a cause. held is the stored cause, and may be nil. The cause
+// becomes visible to this package, but errors.As matches no other target through it.
 func As(held error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

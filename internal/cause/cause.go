@@ -1,13 +1,14 @@
-// Package cause says why something has failed: as a stable code for programs, and in fixed words that name no path, host or
-// person. Anybody may see both, for example in a problem document or a public /readyz. codes.go lists the causes.
+// Package cause classifies why an operation failed. Each cause has a stable code for programs, and a fixed text that names no
+// path, host or person. Both are safe to publish, for example in a problem document or a public /readyz. codes.go lists the
+// causes.
 //
 // A cause never depends on the wording of a message. It has one of three sources:
 //
 //   - The code that creates an error attaches a constant, with Cause.Attach or Cause.Errorf.
 //   - An error of the operating system, DNS or TLS is recognised by its type (system.go).
-//   - Another server sends its code, which Remote reads.
+//   - Another server sends its code, which Remote parses.
 //
-// A constructor that flattens errors into its message, such as registry.Errorf, keeps their cause with Among. An error
+// A constructor that flattens errors into its message, such as registry.Errorf, preserves their cause with FromArgs. An error
 // without a cause gets a vaguer message.
 package cause
 
@@ -21,12 +22,12 @@ import (
 // The zero value is an unknown cause.
 type Cause string
 
-// Header is the HTTP header that carries the code beside a refusal in plain text.
+// Header is the HTTP header that carries the cause code in a plain-text error response.
 const Header = "Dcann-Cause"
 
 const statusPrefix = "status-"
 
-// Status returns the cause for a response with this HTTP status. It is unknown unless the status is a redirect or an error.
+// Status returns the cause for an HTTP status code. It returns the zero Cause unless the status is a redirect or an error.
 func Status(code int) Cause {
 	if code < 300 || code > 599 {
 		return ""
@@ -37,7 +38,7 @@ func Status(code int) Cause {
 // IsStatus reports whether c is a result of Status.
 func (c Cause) IsStatus() bool { return strings.HasPrefix(string(c), statusPrefix) }
 
-// All returns every cause except the statuses, in order of rank.
+// All returns every cause except the HTTP statuses, most specific first.
 func All() (all []Cause) {
 	for _, row := range table {
 		all = append(all, row.cause)
@@ -93,8 +94,9 @@ func Of(err error) Cause {
 	return attached.Or(ofSystem(err))
 }
 
-// Remote returns the cause whose code another server has sent, or nil if this release does not know the code. Of finds it like
-// any other cause, but MayPass is false: that server's disk says nothing about this machine's.
+// Remote converts a cause code received from another server into an error. It returns nil for a code that this release does not
+// know. Of reports a remote cause like any other, but IsLocalOSError is false for it, because the other server's disk error says
+// nothing about this machine's disk.
 func Remote(code string) error {
 	if Cause(code).Error() == "" {
 		return nil
@@ -107,8 +109,8 @@ type remote struct{ cause Cause }
 func (r remote) Error() string { return r.cause.Error() }
 func (r remote) Unwrap() error { return r.cause }
 
-// Among returns the most specific cause of the errors among the arguments of a format, or nil. The result holds nothing else of
-// those errors, except whether the cause is Remote.
+// FromArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the cause and
+// whether it came from Remote. It does not wrap the errors.
 func Among(args ...any) error {
 	var found Cause
 	var source error

@@ -2,12 +2,12 @@ package cause
 
 // To add a cause, add its constant and its row in the table. A code is part of every API, so it never changes.
 
-// What happened to a write.
+// The outcome of a write.
 const (
-	OutcomeUnknown Cause = "outcome-unknown" // it may have been stored, or may yet be; this outranks the reason why
+	OutcomeUnknown Cause = "outcome-unknown" // the write may have been stored, or may yet be; outranks all other causes
 )
 
-// Causes in this machine's files.
+// Local file system failures.
 const (
 	DiskFull         Cause = "disk-full"
 	DiskQuota        Cause = "disk-quota"
@@ -24,7 +24,7 @@ const (
 	FileDamaged      Cause = "file-damaged"
 )
 
-// Causes in TLS.
+// TLS failures.
 const (
 	CertificateExpired    Cause = "certificate-expired"
 	CertificateUntrusted  Cause = "certificate-untrusted"
@@ -37,7 +37,7 @@ const (
 	OnlyHTTPS             Cause = "only-https"
 )
 
-// Causes in the network.
+// Network failures.
 const (
 	ProxyUnreachable   Cause = "proxy-unreachable"
 	ProxyRefuses       Cause = "proxy-refuses"
@@ -53,7 +53,7 @@ const (
 	Timeout            Cause = "timeout"
 )
 
-// Causes in the other server or its response. See also Status.
+// Failures of the remote server, and unusable responses. See also Status.
 const (
 	Stopping           Cause = "stopping"
 	Overloaded         Cause = "overloaded"
@@ -70,7 +70,7 @@ const (
 	UntrustedLog       Cause = "untrusted-log"
 )
 
-// The quotas.
+// Exceeded quotas.
 const (
 	RateLimit     Cause = "rate-limit"
 	CreationLimit Cause = "creation-limit"
@@ -78,8 +78,8 @@ const (
 	StrandLimit   Cause = "strand-limit"
 )
 
-// table has the public text of each cause, in which "it" is the other server. The order decides between several causes of one
-// error: the more specific cause comes first, and a status ranks below all of them.
+// table holds the public text of each cause. In the texts, "it" is the remote server. If an error has several causes, the
+// earliest row wins, so more specific causes come first. HTTP statuses rank below all rows.
 var table = []struct {
 	cause Cause
 	text  string

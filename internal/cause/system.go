@@ -39,9 +39,9 @@ var alerts = map[tls.AlertError]Cause{
 	116: OwnCertificateRefused, // certificate_required
 }
 
-// MayPass reports whether the operating system has refused a call, as with too many open files, a missing permission or an I/O
-// error. That says nothing about the stored data, so the message must not advise a reset, a restore or a deletion. A missing file
-// is not such an error, and neither is a refusal that another server reports.
+// IsLocalOSError reports whether err is a failed system call on this machine, such as too many open files, a missing permission
+// or an I/O error. Such an error does not mean that stored data is damaged, so its message must not advise a reset, a restore or
+// a deletion. The result is false for a missing file, and for errors that another server reports.
 func MayPass(err error) bool {
 	switch Among(err) { // also finds the cause of an error that was flattened into a message
 	case DiskFull, DiskQuota, ReadOnlyDisk, PermissionDenied, NotPermitted, DiskError, TooManyFiles:
@@ -81,7 +81,7 @@ func ofTLS(err error) Cause {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return CertificateInvalid
 	}
-	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok && header.Conn != nil { // only set for the first record
+	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok && header.Conn != nil { // Conn is only set for the first TLS record
 		return NoHTTPS
 	}
 
@@ -116,7 +116,7 @@ func isTimeout(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return true
 	}
-	if _, ok := errors.AsType[syscall.Errno](err); ok { // EAGAIN calls itself a timeout, as when a file is locked
+	if _, ok := errors.AsType[syscall.Errno](err); ok { // EAGAIN, as from a locked file, claims to be a timeout
 		return false
 	}
 

@@ -1,10 +1,10 @@
-// Package durable writes files that are whole after a crash, with the standard library alone.
+// Package durable writes files so that a crash cannot leave them half-written. It uses only the standard library.
 //
-// A power failure can undo a rename, or remove a new file or directory, as long as the directory above it was
-// not synced. The functions here sync both, in the order that loses nothing. After an error from the sync of a
-// directory, readers may see the change, but a power failure may undo it.
+// Until the parent directory is synced, a power failure can undo a rename, or remove a new file or directory. The functions here
+// sync both the file and its parent, in the safe order. If syncing the directory fails, readers may see the change, but a power
+// failure may undo it.
 //
-// The umask does not apply to a mode, except in Create.
+// Modes are applied without the umask, except in Create.
 package durable
 
 import (
@@ -28,20 +28,20 @@ func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	return WriteVia(filepath.Join(filepath.Dir(path), ".new"), path, bytes.NewReader(content), mode)
 }
 
-// Replace is WriteFile without the need for a lock. A crash may leave a file named .new-… beside path.
+// Replace is like WriteFile, but needs no lock. A crash may leave a file named .new-… beside path.
 func Replace(path string, content []byte, mode fs.FileMode) error {
 	return WriteVia(filepath.Join(filepath.Dir(path), ".new-"+rand.Text()), path, bytes.NewReader(content), mode)
 }
 
-// WriteVia replaces the file at path by way of the file tmp, which must be on the same file system, and which
-// nobody else may be writing. Readers see the old content or the new. Only a crash leaves tmp behind.
+// WriteVia atomically replaces the file at path, by writing the file tmp and renaming it. tmp must be on the same file system,
+// and must have no other writer. Only a crash leaves tmp behind.
 func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	f, err := createAnew(tmp, mode)
 	if err != nil {
 		return err
 	}
 
-	// The file has another mode under a strict umask. Some file systems have no modes.
+	// Chmod restores the bits that a strict umask removed. Some file systems do not support modes.
 	err = f.Chmod(mode)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil
@@ -61,16 +61,16 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// createAnew removes a file or a link that is in the way. The file may be another user's, and the link may lead anywhere.
+// createAnew creates a file, after removing any file or symlink at path. An existing file may belong to another user, and a
+// symlink may point anywhere.
 func createAnew(path string, mode fs.FileMode) (*os.File, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 {
-		_ = hostfs.Remove(path) // OpenFile refuses a link that stays, or that comes back
+		_ = hostfs.Remove(path) // if a symlink remains or reappears, OpenFile fails
 	}
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, mode)
 }
 
-// Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error
-// there is no file.
+// Create writes a new file. It returns fs.ErrExist if the file already exists. After any other error, no file is left behind.
 func Create(path string, content []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
@@ -94,7 +94,7 @@ func fill(f *os.File, content io.Reader) error {
 	return f.Sync()
 }
 
-// Rename gives a file or directory another name. Its content must have been synced.
+// Rename durably renames a file or directory. The caller must have synced its content.
 func Rename(from, to string) error {
 	if err := hostfs.Rename(from, to); err != nil {
 		return err
@@ -102,7 +102,7 @@ func Rename(from, to string) error {
 	return SyncDir(filepath.Dir(to))
 }
 
-// MakeDir makes a directory and those above it, if they are missing.
+// MakeDir durably creates a directory and any missing parents.
 func MakeDir(dir string, mode fs.FileMode) error {
 	dir = filepath.Clean(dir)
 	parent := filepath.Dir(dir)

@@ -80,8 +80,7 @@ func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	wantOnly(t, path, content)
 }
 
-// SyncDir reports its errors. If it ignored them, callers would take a rename for durable that a power failure can
-// undo.
+// If SyncDir ignored errors, callers would consider a rename durable although a power failure could still undo it.
 func TestSyncDirReportsErrors(t *testing.T) {
 	t.Parallel()
 	syncs := runtime.GOOS != "windows" // Windows does not sync directories

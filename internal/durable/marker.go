@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Marker is a file whose existence records a fact. It lists the paths at which the file may be.
+// MarkerFile is a file whose existence records a fact. The slice holds the file's possible paths.
 type Marker []string
 
 // Existing returns the paths at which the file exists.

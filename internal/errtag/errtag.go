@@ -1,8 +1,7 @@
-// Package errtag names the situations from which a user needs a way out. A library says what is wrong, and marks its
-// error with a Tag. The tag carries a hint, which says what to type next. A hint is no part of the error's text:
-// the command line gets it from Hints.
+// Package errtag attaches hints to errors that the user has to act on. A library's error says what is wrong, and the hint of its
+// Tag says what to type next. The hint is not part of the error's text: the command line gets it from Hints.
 //
-// This package has the tags of the registry's libraries. An application defines its own with New.
+// This package defines the tags for the registry's libraries. An application defines its own with New.
 package errtag
 
 import (
@@ -11,22 +10,24 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Tag names a situation. It is an error itself, for errors.Is(err, errtag.NoPassport).
+// Tag identifies an error condition and holds its hint. It implements error, so that errors.Is(err, errtag.NoPassport) works.
 type Tag struct{ hint string }
 
-// New returns a tag. The hint is a format for the subjects, in full sentences. A command to copy comes last, without a full stop.
+// New returns a tag. The hint is a format string for the subjects passed to Wrap. Write it in full sentences, and put any command
+// to copy last, without a full stop.
 func New(hint string) *Tag { return &Tag{hint} }
 
 func (t *Tag) Error() string { return t.hint }
 
-// OrganisationTheft is the advice for a change to an organisation that the organisation has not signed.
+// OrganisationTheftAdvice is shown when an organisation's record has a change that the organisation did not sign.
 const OrganisationTheft = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
 	"see dcann passport recover --help, which also recovers an organisation. Then tell the registry's operator"
 
-// SheetTheft is the advice for a recovery sheet that somebody else has. An ordinary recovery does not lock them out.
+// SheetTheftAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock them
+// out.
 const SheetTheft = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
 
-// The tags of passports and organisations. A comment lists the subjects of a hint, in their order.
+// The tags for errors about passports and organisations. Each trailing comment lists the hint's format arguments, in order.
 var (
 	NoPassport       = New("Create one with dcann wallet init, or see dcann wallet recover --help.")
 	Unfinished       = New("Your dcann wallet %s is not finished, so type it again.") // "init" or "recover"
@@ -43,7 +44,7 @@ var (
 	HistoryRewritten = New("Keep the output of dcann prove %s as evidence too.") // record
 
 	LostForGood = New("To go on with what the registry has now: dcann %s check --accept %s")                         // "passport" or "org", record
-	ChangesLost = New("If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // the same
+	ChangesLost = New("If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // as above
 
 	RepairKey = New("Type the command again with that --key. With a recovery sheet, type dcann wallet recover first.")
 
@@ -60,14 +61,15 @@ var (
 		"and then once more with the new key.")
 )
 
-// Error is an error that is marked with a tag. It has the text and the kind of Err.
+// Error is an error with a tag. It has the same text and kind as Err.
 type Error struct {
 	Tag      *Tag
 	Subjects []any
 	Err      error
 }
 
-// Of marks err with t. A *registry.Error keeps its type, since programs may assert it.
+// Wrap attaches t to err. subjects are the hint's format arguments. A *registry.Error keeps its type, because callers may use a
+// type assertion.
 func (t *Tag) Of(err error, subjects ...any) error {
 	marked := &Error{t, subjects, err}
 	if e, ok := err.(*registry.Error); ok {

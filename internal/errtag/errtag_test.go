@@ -41,11 +41,11 @@ func TestTagsWithTheSameHintDiffer(t *testing.T) {
 	}
 }
 
-// A program may assert the type of a wallet's error.
+// Callers may use a type assertion on a wallet's error.
 func TestWalletErrorKeepsItsType(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
 
-	// News of an erasure makes KeepKnown return an error that has a tag.
+	// A reported erasure makes KeepKnown return a tagged error.
 	proved.News.Erasure = true
 	err := (&wallet.Wallet{Say: t.Logf}).KeepKnown(proved)
 	if _, ok := err.(*registry.Error); !ok || !errors.Is(err, errtag.ErasedElsewhere) || !errors.Is(err, registry.Gone) {

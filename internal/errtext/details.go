@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// WithDetails formats a message and its details for the operator. Nothing reads the result.
+// WithDetails formats a message and its details for the operator. No code parses the result.
 func WithDetails(message string, details ...string) string {
 	if len(details) == 0 {
 		return message
@@ -29,7 +29,7 @@ type private struct {
 func (p *private) Error() string { return p.err.Error() }
 func (p *private) Unwrap() error { return p.err }
 
-// Details returns what Private has added to err and to the errors that it wraps.
+// Details returns the details that Private attached to err and to the errors that it wraps.
 func Details(err error) (all []string) {
 	switch err := err.(type) {
 	case *private:
@@ -64,8 +64,8 @@ func (l *List) AddDetail(text string) { l.details = append(l.details, text) }
 // Len returns the number of items.
 func (l *List) Len() int { return len(l.items) }
 
-// String returns the items with their causes, which anybody may see.
+// String returns the items with their causes. The result is safe to publish.
 func (l *List) String() string { return strings.Join(l.items, ", ") }
 
-// Err returns String as an error, with the whole errors as its Details.
+// Err returns an error with the text of String. The full error messages are attached as its Details.
 func (l *List) Err() error { return Private(errors.New(l.String()), l.details...) }

@@ -1,5 +1,4 @@
-// Package errtext words the cause of an error for readers who must not see all of it, such as the strangers who can ask a
-// public /readyz.
+// Package errtext describes errors for readers who must not see the full message, such as anonymous clients of a public /readyz.
 package errtext
 
 import (
@@ -10,14 +9,15 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// Cause returns the cause of err in fixed words, which name no path, host or person. It returns "" for nil, and for an error
-// without a cause. Package cause says how an error gets one.
+// Cause returns the fixed public text for the cause of err, which names no path, host or person. It returns "" if err is nil or
+// has no cause. See package cause for how an error gets a cause.
 func Cause(err error) string { return cause.Of(err).Error() }
 
-// CauseOrLog is Cause for an error that was logged. For an unknown cause it refers to the log.
+// CauseOrLog is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
+// logged.
 func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
-// CauseSuffix returns a colon and the cause, or "" if Cause knows none.
+// CauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
 func CauseSuffix(err error) string {
 	if why := Cause(err); why != "" {
 		return ": " + why
@@ -27,8 +27,7 @@ func CauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// ForOperator is like Full, but without credentials in URLs, and without DIDs. Those would reveal which people were
-// looked up.
+// ForOperator is like Full, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked up.
 func ForOperator(err error) string {
 	return identifiers.ReplaceAllString(outbound.Redact(Full(err)), "a record")
 }

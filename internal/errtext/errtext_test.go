@@ -34,7 +34,7 @@ import (
 
 func failure[T any](_ T, err error) error { return err }
 
-// reply returns a server that always sends the same response. It is not started.
+// reply returns an unstarted server that always sends the same response.
 func reply(t *testing.T, status int, body string, header ...string) *httptest.Server {
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		for i := 0; i < len(header); i += 2 {
@@ -53,7 +53,7 @@ func started(s *httptest.Server) string {
 	return s.URL
 }
 
-// askRegistry returns the error of the registry's client. transport may be nil.
+// askRegistry sends a request with the registry client, and returns its error. transport may be nil.
 func askRegistry(t *testing.T, base string, transport http.RoundTripper) error {
 	c, err := client.New(base, client.Options{Transport: transport})
 	if err != nil {
@@ -63,7 +63,7 @@ func askRegistry(t *testing.T, base string, transport http.RoundTripper) error {
 	return failure(c.Registry(t.Context()))
 }
 
-// nodeSays returns the error for a node's or a resolver's 503 with this detail and cause.
+// nodeSays returns the client's error for a 503 problem document with the given detail and cause code.
 func nodeSays(t *testing.T, detail, code string) error {
 	body := fmt.Sprintf(`{"type":"%sunavailable","status":503,"detail":%q,"cause":%q}`, wire.ProblemBase, detail, code)
 	return askRegistry(t, started(reply(t, 503, body, "Content-Type", wire.TypeProblem)), nil)
@@ -157,7 +157,7 @@ func networkErrors(t *testing.T) []causeCase {
 }
 
 func responseErrors(t *testing.T) []causeCase {
-	// Every name leads to this server.
+	// anyName connects to this server for every host name.
 	notFound := reply(t, 404, "<html>", "Content-Type", "text/html")
 	notFound.Start()
 	anyName := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -184,7 +184,7 @@ func responseErrors(t *testing.T) []causeCase {
 	}
 }
 
-// remoteErrors has the causes that a server sends. Its words count for nothing.
+// remoteErrors returns errors sent by a server. Only the cause code matters, and the detail text is ignored.
 func remoteErrors(t *testing.T) []causeCase {
 	return []causeCase{
 		{nodeSays(t, "other words", "no-leader"), "its node has no leader"},
@@ -195,13 +195,13 @@ func remoteErrors(t *testing.T) []causeCase {
 	}
 }
 
-// reworded is an error with another message.
+// reworded wraps an error and replaces its message.
 type reworded struct{ error }
 
 func (reworded) Error() string   { return "other words" }
 func (r reworded) Unwrap() error { return r.error }
 
-// The causes are public texts, which monitors match.
+// Monitoring systems match these public texts, so the test compares them exactly.
 func TestCauseOfRealErrors(t *testing.T) {
 	for _, cases := range []func(*testing.T) []causeCase{fileErrors, tlsErrors, networkErrors, responseErrors, remoteErrors} {
 		for _, tc := range cases(t) {
@@ -227,7 +227,7 @@ func TestOwnWordsAreNoCause(t *testing.T) {
 	}
 }
 
-// Released callers decide about retries and statuses with errors.Is and KindOf.
+// Existing callers choose retries and statuses with errors.Is and KindOf, so attaching a cause must not change those results.
 func TestCauseWrapsNothing(t *testing.T) {
 	inner := fmt.Errorf("%w: %w", registry.Conflict, context.DeadlineExceeded)
 	err := registry.Errorf(registry.Unavailable, "%v", inner)

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// dialFailure matches what package net puts before the reason of a failed connection. Its group is the address.
+// dialFailure matches the prefix that package net puts on a dial error. The group captures the address.
 var dialFailure = regexp.MustCompile(`dial (?:tcp|unix) (\S+): (?:connect: )?`)
 
-// Once shortens the text of an error that is about a failed connection. Each layer names the address again, so it keeps the
-// address only where the text has not named it before.
+// ShortenDialErrors removes the "dial tcp ADDRESS:" prefixes from an error message. Each layer tends to repeat the address, so
+// the address is kept only if it does not appear earlier in the text.
 func Once(text string) string {
 	var short strings.Builder
 	for {

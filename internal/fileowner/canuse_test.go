@@ -11,7 +11,7 @@ func TestCanUse(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(home, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir(filepath.Join(home, "locked"), 0); err != nil { // only root sees through it
+	if err := os.Mkdir(filepath.Join(home, "locked"), 0); err != nil { // only root can enter it
 		t.Fatal(err)
 	}
 

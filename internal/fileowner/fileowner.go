@@ -1,5 +1,5 @@
-// Package fileowner keeps a service's directory usable after root has run a command in it. Root gives the files that it
-// has made to the directory's owner. If it could not, the service's error says what to type.
+// Package fileowner keeps a service's directory usable after root has run a command in it. The command chowns the files that it
+// created to the directory's owner. If that did not happen, the service's error message explains how to fix the ownership.
 package fileowner
 
 import (
@@ -14,13 +14,14 @@ import (
 	"time"
 )
 
-// LockFlags open or create a lock file, but no symbolic link: the directory's owner could point one at any file of root.
+// LockFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner could
+// point one at any of root's files.
 const LockFlags = os.O_RDWR | os.O_CREATE | noFollow
 
-// ids are the owner and the group of a file, and the number of its names.
+// ids holds a file's owner, group and hard link count.
 type ids struct{ uid, gid, links int }
 
-// guest returns the owner of dir, and whether this process is root in the directory of another user.
+// guest returns the owner of dir, and reports whether this process runs as root while dir belongs to another user.
 func guest(dir string) (ids, bool) {
 	info, err := os.Stat(dir)
 	if err != nil || os.Geteuid() != 0 {
@@ -29,13 +30,13 @@ func guest(dir string) (ids, bool) {
 	return idsOf(info), idsOf(info).uid != 0
 }
 
-// isRoots reports whether a file is root's, and has no second name, which could be outside the directory.
+// isRoots reports whether a file belongs to root and has no other hard link, which could be outside the directory.
 func isRoots(info fs.FileInfo) bool {
 	return idsOf(info).uid == 0 && (info.IsDir() || idsOf(info).links == 1)
 }
 
-// Give gives a file of root to the owner of its directory. It does nothing unless this process is root. A failure shows
-// when the owner opens the file: see Explain.
+// ChownToDirOwner changes the owner of a root-owned file to the owner of its directory. It does nothing unless this process is
+// root. A failure surfaces later, when that user opens the file: see Explain.
 func Give(path string) {
 	to, ok := guest(filepath.Dir(path))
 	if info, err := os.Lstat(path); ok && err == nil && isRoots(info) {
@@ -43,7 +44,7 @@ func Give(path string) {
 	}
 }
 
-// Copy gives the file at path the owner and the group of the file that it will replace.
+// Copy sets the owner and group of path to those of from, the file that path will replace.
 func Copy(path string, from fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -58,18 +59,19 @@ func Copy(path string, from fs.FileInfo) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
-// Inherit is Copy for an open file, as far as this user may. It reports whether the file has the group of from.
+// Inherit is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
+// with the same group as from.
 func Inherit(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {
-		_ = file.Chown(-1, want.gid) // a member of the group may
+		_ = file.Chown(-1, want.gid) // any member of the group may set the group
 	}
 	info, err := file.Stat()
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUse reports whether dir exists for this user, or this user could create it. It is also true if dir is hidden from this user
-// below a directory of their own, since it may have their files.
+// CanUse reports whether this user can see dir or could create it. It also returns true if permissions hide dir below a directory
+// that this user owns, because dir may hold the user's files.
 func CanUse(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
@@ -84,7 +86,7 @@ func CanUse(dir string) bool {
 		case errors.Is(err, syscall.ENOTDIR):
 			return false
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			return true // the first use reports the fault
+			return true // the error will be reported when dir is first used
 		}
 
 		if path == filepath.Dir(path) {
@@ -93,9 +95,11 @@ func CanUse(dir string) bool {
 	}
 }
 
-// Borrow begins root's work in the directory of a lock file that it holds, and whose time is that of the locking. The
-// lock is root's until giveBack has given all new files to the directory's owner. So after a crash, the service stops at
-// the lock, and not at some other file later. Borrow does nothing unless this process is root.
+// Borrow prepares for root to write in another user's directory. lock is the path of the directory's lock file. The caller must
+// hold the lock, and the file's modification time must be the time of locking.
+//
+// The lock file belongs to root until giveBack has chowned all new files to the directory's owner. So if root's command crashes,
+// the service fails at once on the lock file, and not later on some other file. Borrow does nothing unless this process is root.
 func Borrow(lock string) (giveBack func() error) {
 	dir := filepath.Dir(lock)
 	to, ok := guest(dir)
@@ -105,7 +109,7 @@ func Borrow(lock string) (giveBack func() error) {
 
 	since := time.Now()
 	if info, err := os.Lstat(lock); err == nil && isRoots(info) {
-		since = info.ModTime() // of an earlier process that has crashed
+		since = info.ModTime() // an earlier root process crashed: cover its files too
 	}
 	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
 
@@ -118,7 +122,8 @@ func Borrow(lock string) (giveBack func() error) {
 	}
 }
 
-// giveTree gives away what root has written below dir since a time, except one file. It follows no link out of dir.
+// giveTree chowns the files below dir that root has modified since the given time, except for one path. It does not follow
+// symlinks out of dir.
 func giveTree(dir string, to ids, since time.Time, except string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -142,7 +147,8 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 	})
 }
 
-// Explain adds the cause and the cure to an error from opening path, if root's file or directory, or a link, is in the way.
+// Explain adds the reason and the fix to an error from opening path, if the error is due to a symlink or to a root-owned file or
+// directory.
 func Explain(path string, err error) error {
 	file, absent := os.Lstat(path)
 	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {

@@ -32,7 +32,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// serviceDir returns a directory of the user nobody, who plays the service.
+// serviceDir returns a directory owned by the user "nobody", which stands in for the service's user.
 func serviceDir(t *testing.T) string {
 	testkit.NeedRoot(t)
 	dir, err := os.MkdirTemp("", "dcann-owner-") // only root may enter the parent of t.TempDir
@@ -42,12 +42,12 @@ func serviceDir(t *testing.T) string {
 	return dir
 }
 
-// asService runs do with the file permissions of nobody, on a thread that ends with it.
+// asService runs do with the file permissions of the user "nobody", on an OS thread that exits afterwards.
 func asService(do func() error) error {
 	result := make(chan error)
 	go func() {
 		runtime.LockOSThread()
-		_, _, _ = syscall.RawSyscall(syscall.SYS_SETFSUID, nobody, 0, 0) // it returns no error
+		_, _, _ = syscall.RawSyscall(syscall.SYS_SETFSUID, nobody, 0, 0) // setfsuid does not report errors
 		result <- do()
 	}()
 	return <-result
@@ -117,7 +117,7 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	must(t, errors.Join(os.Mkdir(filepath.Dir(made), 0o700), os.WriteFile(made, nil, 0o600), os.WriteFile(elsewhere, nil, 0o600),
 		os.Symlink(elsewhere, filepath.Join(dir, "soft")), os.Link(elsewhere, filepath.Join(dir, "hard"))))
 
-	// The service finds the same if root's process is killed now.
+	// The service would get the same error if root's process were killed at this point.
 	if err := asService(start); err == nil || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
 		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)
 	}

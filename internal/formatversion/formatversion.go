@@ -17,8 +17,8 @@ func Check(what string, version, known int) error {
 		what, version, known)
 }
 
-// CheckJSON is Check for a JSON object whose member v is its version. It ignores all other members, since a newer
-// version may have changed them. It returns nil for text that is no such object.
+// CheckJSON is like Check, but reads the version from the member "v" of a JSON object. It ignores all other members, since a
+// newer version may have changed them. It returns nil if text is not such an object.
 func CheckJSON(what string, text []byte, known int) error {
 	var object struct {
 		V int `json:"v"`

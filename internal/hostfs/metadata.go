@@ -33,7 +33,7 @@ func RemoveEmptyDir(dir string) error {
 
 	for _, entry := range entries {
 		if IsMetadata(entry) {
-			_ = Remove(filepath.Join(dir, entry.Name())) // if it stays, removing the directory fails
+			_ = Remove(filepath.Join(dir, entry.Name())) // a failure here makes the final Remove fail
 		}
 	}
 	return Remove(dir)

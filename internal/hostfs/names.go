@@ -25,8 +25,8 @@ func validOnWindows(name string) bool {
 	return true
 }
 
-// ExpandWildcards replaces each argument that has * or ? with the files that match. It does so only on Windows, whose shells
-// leave that to the program. An argument without a match stays, so that the command reports it.
+// ExpandWildcards replaces each argument that contains * or ? with the matching files. It does so only on Windows, whose shells
+// leave expansion to the program. An argument without a match is kept, so that the command can report it.
 func ExpandWildcards(args []string) []string {
 	if runtime.GOOS != "windows" {
 		return args
@@ -55,7 +55,7 @@ func glob(pattern string) (paths []string) {
 
 	pattern = filepath.Clean(pattern)
 	for _, dir := range glob(filepath.Dir(pattern)) {
-		entries, _ := ReadDir(dir) // as in a shell, what cannot be listed has no match
+		entries, _ := ReadDir(dir) // as in a shell, an unreadable directory has no matches
 		for _, entry := range entries {
 			if matches(filepath.Base(pattern), entry.Name()) {
 				paths = append(paths, filepath.Join(dir, entry.Name()))
@@ -65,7 +65,7 @@ func glob(pattern string) (paths []string) {
 	return paths
 }
 
-// matches compares one name with a pattern. As in a Unix shell, a wildcard matches no leading dot.
+// matches reports whether a file name matches a pattern. As in a Unix shell, a wildcard does not match a leading dot.
 func matches(pattern, name string) bool {
 	if strings.HasPrefix(name, ".") && !strings.HasPrefix(pattern, ".") {
 		return false

@@ -1,6 +1,6 @@
-// Package httpheader parses Retry-After, and defines the ID under which a request appears in a server's log.
+// Package httpheader parses Retry-After, and defines the request ID that identifies a request in the server log.
 //
-// An ID that comes over the network is a stranger's text, so servers and clients take only a valid one.
+// A request ID from the network is untrusted input, so servers and clients validate it before use.
 package httpheader
 
 import "strings"
@@ -8,7 +8,7 @@ import "strings"
 // RequestID is the name of the header, in canonical form.
 const RequestID = "X-Request-Id"
 
-// RequestURN begins the member instance of a problem document. The ID follows.
+// RequestURN is the prefix of the request ID in a problem document's "instance" member.
 const RequestURN = "urn:request:"
 
 const maxRequestID = 64
@@ -27,7 +27,7 @@ func RequestIDIn(header map[string][]string) string {
 	return ""
 }
 
-// RequestIDInURN returns the ID in the member instance of a problem document, or "" if it has no valid one.
+// RequestIDInURN returns the request ID in a problem document's "instance" member, or "" if there is no valid ID.
 func RequestIDInURN(instance string) string {
 	if id, ok := strings.CutPrefix(instance, RequestURN); ok && ValidRequestID(id) {
 		return id

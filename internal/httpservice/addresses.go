@@ -9,8 +9,8 @@ import (
 // Address is a setting that says where a server listens.
 type Address struct{ Setting, Value string }
 
-// CheckAddresses refuses an invalid port, and two addresses that one server cannot listen at together. It skips values that
-// are not host:port, such as sockets, and looks up no name. The error's kind is Invalid.
+// CheckAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values that are
+// not host:port, such as unix sockets, and does not resolve host names.
 func CheckAddresses(addresses ...Address) error {
 	byPort := map[int][]Address{}
 	for _, a := range addresses {
@@ -22,7 +22,7 @@ func CheckAddresses(addresses ...Address) error {
 		if err != nil {
 			return invalid("the setting '%s' is %q: expected a port of 0 to 65535", a.Setting, a.Value)
 		}
-		if port == 0 { // each gets a free one
+		if port == 0 { // the system picks a free port, so there is no conflict
 			continue
 		}
 
@@ -37,7 +37,7 @@ func CheckAddresses(addresses ...Address) error {
 	return nil
 }
 
-// host returns the host in one spelling, or "" if it stands for all addresses of the machine.
+// host returns the host in canonical form, or "" for a wildcard address.
 func (a Address) host() string {
 	host, _, _ := net.SplitHostPort(strings.ToLower(a.Value))
 	ip, err := netip.ParseAddr(host)

@@ -2,8 +2,8 @@ package httpservice
 
 import "net/http"
 
-// This file makes a server say of each response whether it may be cached. Shared caches keep a response without
-// Cache-Control for as long as they see fit, also a 404 (RFC 9111, section 4.2.2).
+// This file ensures that every response has a Cache-Control header. Without one, shared caches may keep a response, even a 404,
+// for as long as they like (RFC 9111, section 4.2.2).
 
 // noStore is shared by all responses, and must not be modified.
 var noStore = []string{"no-store"}

@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// CallMessage is the message of the line that each call at an operator's address gets in the log.
+// CallMessage is the log message for every request to the admin socket.
 const CallMessage = "operator's call"
 
-// polled are the paths that monitors ask for all the time. They change nothing.
+// polled lists the read-only paths that monitoring systems poll.
 var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 
-// LogCalls makes s log each call when it has ended: who made it, what it asked for, and the outcome. Probes and
-// scrapes are left out, unless a stranger makes them. Queries, headers and bodies can hold secrets, so a line has
-// only what the handler adds with NoteCall. Call LogCalls before s serves.
+// LogCalls makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health probes and
+// metrics scrapes are logged only if the caller is unauthorised. Queries, headers and bodies can hold secrets, so they are not
+// logged: a handler adds safe details with NoteCall. Call LogCalls before s starts serving.
 //
-// It also lifts the time limits of a request and its response, because an operator's call may take any time.
+// LogCalls also removes the read and write timeouts, because an admin request may run for any length of time.
 func LogCalls(s *http.Server, log *slog.Logger) {
 	s.ReadTimeout = 0
 	s.WriteTimeout = 0
@@ -33,29 +33,29 @@ func LogCalls(s *http.Server, log *slog.Logger) {
 	}
 }
 
-// NoteCall adds keys and values to the line of a call. Only the goroutine of the handler may call it.
+// NoteCall adds key-value pairs to an admin request's log line. Only the handler's goroutine may call it.
 func NoteCall(r *http.Request, args ...any) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.notes = append(c.notes, args...)
 	}
 }
 
-// NoteFailure says why a call has failed. It also counts if the answer has begun with status 200. The first
-// note stays, so a handler can log less than it tells the operator.
+// NoteFailure records why an admin request failed. The request is logged as failed even if status 200 was already sent. Only the
+// first error is kept, so a handler can log a less detailed error than it returns to the operator.
 func NoteFailure(r *http.Request, why error) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
 		c.failure = why
 	}
 }
 
-// NoteWaiting says that the call has ended only because what it waits for has not happened yet. The operator repeats it.
+// NoteWaiting records that an admin request ended only because the awaited event has not happened yet. The client will repeat it.
 func NoteWaiting(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.waiting = true
 	}
 }
 
-// NoteStranger says that the caller was refused because it is not the operator.
+// NoteUnauthorised records that an admin request was rejected because the caller is not the operator.
 func NoteStranger(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.stranger = true
@@ -63,11 +63,11 @@ func NoteStranger(r *http.Request) {
 }
 
 type (
-	callerKey struct{} // the keys and values that name the caller of a connection
-	callKey   struct{} // the *call of a request
+	callerKey struct{} // context key for the log attributes that identify the caller
+	callKey   struct{} // context key for a request's *call
 )
 
-// callerOf returns what the system knows of the other end of a connection.
+// callerOf returns log attributes that identify a connection's peer.
 func callerOf(c net.Conn) []any {
 	if socket, ok := c.(*net.UnixConn); ok {
 		return peerOf(socket)
@@ -75,7 +75,7 @@ func callerOf(c net.Conn) []any {
 	return []any{"from", c.RemoteAddr().String()}
 }
 
-// call is the answer to a call, and what is known of it so far.
+// call wraps an admin request's ResponseWriter, and collects the details for its log line.
 type call struct {
 	http.ResponseWriter
 	status   int
@@ -92,7 +92,7 @@ func (c *call) WriteHeader(status int) {
 	c.ResponseWriter.WriteHeader(status)
 }
 
-// outcome returns the word for how a call has ended. returned is false if the handler has cut the connection.
+// outcome returns the logged outcome of a request, and its log level. returned is false if the handler aborted the connection.
 func (c *call) outcome(returned bool) (string, slog.Level) {
 	switch {
 	case c.waiting:
@@ -109,7 +109,8 @@ type callLog struct {
 	next http.Handler
 	log  *slog.Logger
 
-	// Every user of the machine can call as a stranger, and could otherwise push the operator's calls out of the log.
+	// strangers rate-limits the log lines for unauthorised requests. Any local user can send those, and could otherwise flood the
+	// log and push out the operator's requests.
 	strangers requestlog.LineLimit
 }
 

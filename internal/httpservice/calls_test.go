@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// operatorsHandler stands for an admin API. The query parameter act selects its outcome.
+// operatorsHandler is a fake admin API. The query parameter "act" selects the outcome.
 func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Query().Get("act") {
 	case "note":
@@ -42,7 +42,7 @@ func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// loggedCalls returns a server whose log is in lines.
+// loggedCalls returns a server that logs its admin requests to the returned buffer.
 func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 	s = &http.Server{Handler: http.HandlerFunc(operatorsHandler)}
 	lines = new(bytes.Buffer)
@@ -50,8 +50,8 @@ func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 	return s, lines
 }
 
-// Each admin call gives one short log line, without its query, body or token. Reads of metrics and probes give none (want is
-// empty), unless the caller is a stranger, which means unauthenticated.
+// Each admin request produces one short log line, without its query, body or token. Metrics scrapes and health probes are not
+// logged (want is empty), unless the caller is unauthenticated.
 func TestCallsAreLogged(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ method, target, level, want string }{

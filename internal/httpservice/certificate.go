@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// CertificateEvery is how often the files of a certificate are checked for changes.
+// CertificateCheckInterval is how often a certificate's files are checked for changes.
 const CertificateEvery = 2 * time.Second
 
 // Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
@@ -19,7 +19,7 @@ const CertificateEvery = 2 * time.Second
 type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[keyPair]
-	seen              pemfile.ChangeDetector // files of the last attempt, successful or not
+	seen              pemfile.ChangeDetector // the files as of the last load attempt, successful or not
 	refused           atomic.Bool            // the last attempt has failed
 }
 
@@ -39,8 +39,8 @@ func newKeyPair(pair tls.Certificate) *keyPair {
 	return &keyPair{pair, usedChain(pair.Leaf, others, nil)}
 }
 
-// OpenCertificate loads the key pair for the first time, and waits briefly for a renewal that is under way. The error's
-// kind is Invalid, or Unavailable if certificate and key still do not belong together.
+// OpenCertificate loads the key pair for the first time, and waits briefly if a renewal is under way. The error's kind is
+// Invalid, or Unavailable if the certificate and the key still do not match.
 func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	c := &Certificate{certFile: certFile, keyFile: keyFile}
 	load := func() error {
@@ -75,7 +75,7 @@ func (c *Certificate) Reload() (changed bool, err error) {
 	return true, nil
 }
 
-// ReloadWarning says that changed files cannot be loaded, or returns "". It names no file. c may be nil.
+// ReloadWarning returns a warning if the last reload failed, and otherwise "". The warning contains no file path. c may be nil.
 func (c *Certificate) ReloadWarning() string {
 	if c == nil || !c.refused.Load() {
 		return ""
@@ -83,9 +83,10 @@ func (c *Certificate) ReloadWarning() string {
 	return "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the server log says why"
 }
 
-// ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "". c may be nil.
+// ValidityWarning returns a warning if a certificate in the chain is not valid or expires soon, and otherwise "". c may be nil.
 //
-// Even an expired certificate is only a warning: a proxy in front may accept it, and all servers behind that may share it.
+// Even an expired certificate is only a warning. A reverse proxy may still accept it, and all servers behind the proxy may share
+// it.
 func (c *Certificate) ValidityWarning() string {
 	if c == nil {
 		return ""
@@ -105,14 +106,14 @@ func (c *Certificate) ValidityWarning() string {
 	return ""
 }
 
-// Expires returns when the first certificate of the chain expires.
+// Expires returns the earliest expiry time in the certificate chain.
 func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().chain) }
 
-// ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
-// ends in the same error, which is logged once.
+// ReloadLog logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable file
+// fails every attempt in the same way.
 type ReloadLog struct{ last, lastWarning string }
 
-// Add logs a result. about describes what was loaded.
+// Add logs the result of a reload attempt. about holds log attributes that describe the loaded certificate.
 func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {
@@ -127,7 +128,7 @@ func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, 
 	l.last = text
 }
 
-// Follow calls Reload, and logs the result.
+// ReloadAndLog calls Reload, and logs the result and any new validity warning.
 func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
 	changed, err := c.Reload()
 	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
@@ -142,7 +143,7 @@ func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
 // Leaf returns the certificate in use.
 func (c *Certificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
 
-// TLSConfig returns the configuration of a listener that always shows the certificate in use.
+// TLSConfig returns a server configuration that always presents the current certificate.
 func (c *Certificate) TLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// usedChain returns cert and the longest-lived path of its issuers among others. A file may also hold certificates that clients
-// ignore, such as an old intermediate or a cross-signed copy of a trusted root. If roots is nil, the system's roots are trusted.
+// usedChain returns the chain that clients would use: cert, followed by the path of issuers from others that expires last. A
+// certificate file may also hold certificates that clients ignore, such as an old intermediate or a cross-signed copy of a
+// trusted root. If roots is nil, the system's roots are trusted.
 func usedChain(cert *x509.Certificate, others []*x509.Certificate, roots *x509.CertPool) []*x509.Certificate {
 	chain := []*x509.Certificate{cert}
 	if len(others) == 0 || isIssuedBy(cert, cert) {
@@ -37,7 +38,7 @@ func isIssuedBy(cert, issuer *x509.Certificate) bool {
 		issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature) == nil
 }
 
-// chainExpiry returns when the first certificate of a chain expires.
+// chainExpiry returns the earliest expiry time in a chain.
 func chainExpiry(chain []*x509.Certificate) time.Time {
 	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	return slices.MinFunc(chain, byExpiry).NotAfter

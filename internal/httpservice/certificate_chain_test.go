@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// issueCertificate returns a certificate that lives for two hours, and so gets a warning for its last 30 minutes.
+// issueCertificate returns a certificate with a lifetime of two hours, of which left remains. Expiry warnings start 30 minutes
+// before its end.
 func issueCertificate(t *testing.T, subject, issuer string, left time.Duration) *x509.Certificate {
 	t.Helper()
 	keyOf := func(name string) ed25519.PrivateKey {

@@ -48,8 +48,7 @@ func TestCertificateReloadsChangedFiles(t *testing.T) {
 		t.Errorf("new pair: Reload = %v, %v with serial %d, want true, nil and 2", changed, err, serial())
 	}
 
-	// The certificate is new already, and the key is not. The old pair stays in use until the two belong
-	// together.
+	// The certificate has been renewed, but the key not yet. The old pair stays in use until the two files match.
 	otherKey := filepath.Join(t.TempDir(), "k.pem")
 	pemtest.WriteCertificate(t, certFile, otherKey, 3)
 	if _, err := c.Reload(); err == nil || serial() != 2 {
@@ -97,8 +96,7 @@ func TestOpenCertificateFailsForMissingFiles(t *testing.T) {
 	}
 }
 
-// TestOpenCertificateRejectsWorldReadableKey checks that a key which every user can read is refused, since somebody may have
-// copied it. If there is no key, the error's kind is Invalid.
+// A world-readable key is rejected, since somebody may have copied it. A missing key is also an error of kind Invalid.
 func TestOpenCertificateRejectsWorldReadableKey(t *testing.T) {
 	t.Parallel()
 	_, certFile, keyFile := selfSigned(t)
@@ -116,7 +114,7 @@ func TestOpenCertificateRejectsWorldReadableKey(t *testing.T) {
 	}
 }
 
-// TestRepeatedReloadErrorIsLoggedOnce checks that the log does not repeat an error every 2 s.
+// The files are checked every 2 s, and the log must not repeat the same error each time.
 func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var text bytes.Buffer
@@ -125,7 +123,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	gone := errors.New("no such file")
 	other := errors.New("permission denied")
 
-	// Three errors are news: the first gone, the first other, and the gone after the success.
+	// Three errors are logged: the first occurrence of each error, and the error that follows the success.
 	for _, err := range []error{gone, gone, other, other, nil, gone} {
 		l.Add(log, "certificate", false, err)
 	}
@@ -166,7 +164,6 @@ func TestCertificateWarnings(t *testing.T) {
 	}
 }
 
-// Reload checks the files at once, and does not wait for the next regular check.
 func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	t.Parallel()
 	certFile := filepath.Join(t.TempDir(), "c.pem")
@@ -180,7 +177,7 @@ func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	}
 
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
-	synctest.Test(t, func(t *testing.T) { // in which no time passes by itself
+	synctest.Test(t, func(t *testing.T) { // the fake clock keeps the periodic check from firing
 		s := &Service{log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
 		go s.followCertificate(t.Context())
 		s.Reload()

@@ -29,7 +29,7 @@ const (
 type Connections struct {
 	net.Listener
 	most, share int
-	exempt      func(netip.Addr) bool // addresses without a limit of their own
+	exempt      func(netip.Addr) bool // reports whether an address is exempt from the per-address limit
 	opened      time.Time
 
 	mu      sync.Mutex // guards the fields below
@@ -52,20 +52,19 @@ type connection struct {
 
 	of        *Connections
 	from      []netip.Prefix
-	answering atomic.Int32 // requests being answered; one counts as soon as its header has arrived
+	answering atomic.Int32 // requests in progress, counted from the arrival of their headers
 	waits     atomic.Int64 // when it last became idle, in ns after connections.opened
 }
 
-// limitConnections wraps the public listener and limits it to places connections. exempt reports whether an
-// address has no limit of its own.
-func limitConnections(l net.Listener, places int, exempt func(netip.Addr) bool) *Connections {
+// limitConnections wraps the public listener and limits it to maxConns connections. exempt reports whether an address is exempt
+// from the per-address limit.
+func limitConnections(l net.Listener, maxConns int, exempt func(netip.Addr) bool) *Connections {
 	return &Connections{
-		Listener: l, most: places, share: min(MaxConnectionsAddress, places/4), exempt: exempt, opened: time.Now(),
+		Listener: l, most: maxConns, share: min(MaxConnectionsAddress, maxConns/4), exempt: exempt, opened: time.Now(),
 		open: map[*connection]struct{}{}, from: map[netip.Prefix]map[*connection]struct{}{},
 	}
 }
 
-// Accept implements net.Listener.
 func (c *Connections) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
@@ -120,8 +119,7 @@ func (c *Connections) add(n *connection) {
 	}
 }
 
-// origins returns the groups of addresses that addr counts for: the addresses of one customer and, for IPv6,
-// the /48 around them.
+// origins returns the prefixes whose connection limits apply to addr: the client's own prefix and, for IPv6, the enclosing /48.
 func origins(addr netip.Addr) []netip.Prefix {
 	from := limit.SourceOf(addr)
 	if from.Site.IsValid() {
@@ -130,8 +128,8 @@ func origins(addr netip.Addr) []netip.Prefix {
 	return []netip.Prefix{from.Address}
 }
 
-// crowdFor returns the connections of which one must be closed to make room for n, or nil if there is room.
-// The caller must hold c.mu.
+// crowdFor returns the set of connections from which one must be evicted to make room for n, or nil if there is room. The caller
+// must hold c.mu.
 func (c *Connections) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {
@@ -156,9 +154,8 @@ func (c *Connections) remove(n *connection) {
 	}
 }
 
-// enoughWaiting is how many waiting connections longestWaiting compares. Go's maps iterate in random order.
-// So among thousands it finds one that has waited longer than nearly all others, and a flood of new
-// connections costs little time.
+// enoughWaiting is how many idle connections longestWaiting samples. Map iteration order is random, so the sample finds one of
+// the oldest even among thousands, and a flood of new connections costs little CPU time.
 const enoughWaiting = 64
 
 // longestWaiting returns the connection that has waited longest for a request, or nil if none is waiting.
@@ -179,7 +176,7 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 	return longest
 }
 
-// Cut closes the connections on which requests are being answered.
+// CloseActive closes the connections that have a request in progress.
 func (c *Connections) Cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -198,7 +195,6 @@ func (c *Connections) Counts() (open int, gaveWay, refused uint64) {
 	return len(c.open), c.gaveWay, c.refused
 }
 
-// Close implements net.Conn.
 func (n *connection) Close() error {
 	n.of.mu.Lock()
 	n.of.remove(n)
@@ -208,8 +204,8 @@ func (n *connection) Close() error {
 
 type connectionKey struct{}
 
-// Serves prepares s for these connections: s marks a connection while it answers a request there, and limits
-// the concurrent requests and the frames of a connection.
+// ConfigureServer sets up s to serve this listener. The server then tracks which connections have a request in progress, and
+// limits HTTP/2 streams and frame sizes.
 func (c *Connections) Serves(s *http.Server) {
 	next := s.Handler
 	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsConnection, MaxReadFrameSize: MaxFrame}

@@ -52,11 +52,11 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	}
 }
 
-// TestConnectionsAreLimitedPerAddress checks that an address which has used up its share takes no connection away from other
-// addresses. Only Linux has several loopback addresses.
+// A client that has reached its per-address limit must not evict other clients' connections. The test is Linux-only because it
+// needs several loopback addresses.
 func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	c, gate := startLimitedServer(t, 16, false) // 4 for each
+	c, gate := startLimitedServer(t, 16, false) // so the per-address limit is 4
 	defer close(gate)
 	other := connect(t, c, "127.0.0.2", "/")
 	for range 4 {
@@ -70,8 +70,8 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		connect(t, c, "127.0.0.4", "/")
 	}
 
-	// Open are 1 + 4 + 4 connections. The fifth of 127.0.0.3 was refused, since its four were busy. The last four of
-	// 127.0.0.4 evicted its own idle ones.
+	// 1 + 4 + 4 connections are open. The fifth connection from 127.0.0.3 was refused, since its first four were busy. The last
+	// four from 127.0.0.4 evicted idle connections from the same address.
 	if open, evicted, refused := c.Counts(); open != 9 || evicted != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, evicted, refused)
 	}

@@ -18,26 +18,26 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ioTimeout is how long a test waits for what must happen.
+// ioTimeout is how long a test waits for I/O that should succeed.
 const ioTimeout = time.Minute
 
-// startLimitedServer runs a server that accepts a limited number of connections (places). A request for /wait ends when
-// gate is closed. exempt frees all clients from the limit per address.
-func startLimitedServer(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
+// startLimitedServer runs a server that keeps at most maxConns connections. A request for /wait blocks until the channel gate is
+// closed. exempt disables the per-address limit.
+func startLimitedServer(t *testing.T, maxConns int, exempt bool) (c *Connections, gate chan struct{}) {
 	t.Helper()
-	return startWrappedServer(t, places, exempt, func(l net.Listener) net.Listener { return l })
+	return startWrappedServer(t, maxConns, exempt, func(l net.Listener) net.Listener { return l })
 }
 
 // startWrappedServer is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
 // connections.
-func startWrappedServer(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
+func startWrappedServer(t *testing.T, maxConns int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	gate = make(chan struct{})
-	c = limitConnections(l, places, func(netip.Addr) bool { return exempt })
+	c = limitConnections(l, maxConns, func(netip.Addr) bool { return exempt })
 
 	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/wait" {
@@ -59,13 +59,12 @@ func startWrappedServer(t *testing.T, places int, exempt bool, wrap func(net.Lis
 	return c, gate
 }
 
-// clientConn is a client's connection.
 type clientConn struct {
 	net.Conn
 	answers *bufio.Reader
 }
 
-// connect connects from an address of this machine, and asks for path unless that is empty.
+// connect dials the server from the local address from, and requests path unless that is empty.
 func connect(t *testing.T, c *Connections, from, path string) clientConn {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
@@ -81,7 +80,7 @@ func connect(t *testing.T, c *Connections, from, path string) clientConn {
 	return v
 }
 
-// isAnswered reports whether a request is answered.
+// isAnswered sends a request for path, and reports whether it gets a 200 response.
 func (v clientConn) isAnswered(t *testing.T, path string) bool {
 	t.Helper()
 	if err := v.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
@@ -107,7 +106,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Of 24 more clients, the first 6 find a free place. Each later one evicts an idle connection.
+	// Of 24 more clients, the first 6 fit within the limit. Each later client evicts an idle connection.
 	for i := range 3 * 8 {
 		if !connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
 			t.Fatalf("client %d is not answered", i)
@@ -133,8 +132,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	busy.Close()
 }
 
-// TestLoopbackAndProxiesAreExemptFromAddressLimit checks which addresses may have any number of connections: those of this
-// machine and of trusted proxies, since many clients may be behind them.
+// Loopback addresses and trusted proxies have no per-address connection limit, since many clients may be behind them.
 func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
@@ -162,7 +160,6 @@ func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 	}
 }
 
-// TestHTTP2StreamsAreLimitedPerConnection checks how many requests one connection of HTTP/2 can carry at a time.
 func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
@@ -179,7 +176,7 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		res, err := client.Do(r) // returns when the answer has begun
+		res, err := client.Do(r) // returns once the response headers arrive
 		if err == nil {
 			t.Cleanup(func() { res.Body.Close() })
 		}
@@ -192,7 +189,7 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // no event shows that the request waits
+	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // only a timeout can show that the request blocks
 	defer cancel()
 	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("one more request: got %v, want it to wait", err)
@@ -202,8 +199,8 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	}
 }
 
-// TestHTTP2FrameSizeIsLimited checks that the node reads short frames only. A connection keeps a buffer as long as the
-// longest frame, which Go allows to be 1 MiB.
+// The server must announce a small maximum frame size. Each connection keeps a buffer as large as the largest frame, which is 1
+// MiB by Go's default.
 func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
@@ -234,7 +231,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	longest := uint32(16 << 10) // RFC 9113, section 6.5.2: unless the server announces another
+	longest := uint32(16 << 10) // the default (RFC 9113, section 6.5.2)
 	for ; len(settings) >= 6; settings = settings[6:] {
 		if binary.BigEndian.Uint16(settings) == 5 { // SETTINGS_MAX_FRAME_SIZE
 			longest = binary.BigEndian.Uint32(settings[2:])
@@ -245,8 +242,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	}
 }
 
-// Cut closes the connections with a running request. A node uses it so that stalled clients cannot delay a change of its
-// state.
+// A node uses CloseActive so that stalled clients cannot delay a change of its state.
 func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 100, true)
@@ -262,12 +258,11 @@ func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	}
 }
 
-// TestConnectionsAreLimitedPerIPv6Site checks that a whole IPv6 /48, which has 65,536 networks to connect from, does not get all
-// places.
+// An IPv6 /48 has 65,536 networks to connect from, but must not be able to take all of the server's connections.
 func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 	t.Parallel()
 
-	// A /48 gets the share of wire.SiteShares addresses, but at most half of all places.
+	// A /48 gets wire.SiteShares times the per-address limit, but at most half of the total limit.
 	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
 		c := limitConnections(nil, most, nil)
 		from := func(format string, i int) *connection {
@@ -275,12 +270,12 @@ func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 		}
 
 		// Add connections until one hits a limit. crowdFor returns nil while there is room.
-		places := 0
-		for ; c.crowdFor(from("2001:db8:1:%x::1", places)) == nil; places++ {
-			c.add(from("2001:db8:1:%x::1", places))
+		admitted := 0
+		for ; c.crowdFor(from("2001:db8:1:%x::1", admitted)) == nil; admitted++ {
+			c.add(from("2001:db8:1:%x::1", admitted))
 		}
-		if places != share {
-			t.Errorf("of %d places a /48 gets %d, want %d", most, places, share)
+		if admitted != share {
+			t.Errorf("of %d places a /48 gets %d, want %d", most, admitted, share)
 		}
 
 		for _, other := range []string{"2001:db8:2:%x::1", "192.0.2.%d"} {

@@ -5,11 +5,12 @@ import (
 	"math"
 )
 
-// MinDescriptors is enough for a node even when clients and strangers take all that they can.
+// MinDescriptors is the lowest open file limit that a server accepts. It is enough for a node even if clients and unauthenticated
+// peers open all the connections that they are allowed.
 const MinDescriptors = 512
 
-// CountDescriptors returns how many files and connections the process may have open. The Go runtime has
-// already raised the limit as far as it may. The error's kind is Invalid.
+// OpenFileLimit returns how many files and connections the process may have open. The Go runtime has already raised the limit as
+// far as it can. If the limit is too low, the error's kind is Invalid.
 func CountDescriptors() (int, error) {
 	limit, err := descriptorLimit()
 	if err != nil {
@@ -22,5 +23,5 @@ func CountDescriptors() (int, error) {
 	return int(min(limit, math.MaxInt32)), nil
 }
 
-// Places returns how many connections the public address gets of so many descriptors.
+// ConnectionLimit returns the public listener's maximum number of connections, given the process's open file limit.
 func Places(descriptors int) int { return min(MaxConnections, descriptors/2) }

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// ErrStopping is why a server that drains is not ready.
+// ErrStopping is the readiness error of a draining server.
 var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
 
-// Drain is the first phase of a planned stop. The server fails its readiness probe but serves on, so that load balancers
-// take it out before its port closes. The zero value has not begun. A Drain is safe for concurrent use.
+// Drain is the first phase of a graceful shutdown. The server fails its readiness probe but keeps serving, so that load balancers
+// remove it before its port closes. The zero value is not draining. A Drain is safe for concurrent use.
 type Drain struct{ begun atomic.Bool }
 
 // Run begins to drain. It returns after delay, or when ctx is done.
@@ -32,8 +32,8 @@ func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) 
 // Begun reports whether Run was called. The server must then report ErrStopping.
 func (d *Drain) Begun() bool { return d.begun.Load() }
 
-// Handler ends each HTTP/1 connection with its next response, once the drain has begun. A balancer that forwards TCP cannot
-// move an open connection, and its client might send a request just as the server closes. HTTP/2 has GOAWAY for that.
+// Handler closes each HTTP/1 connection after its next response, once the drain has begun. A TCP load balancer cannot move an
+// open connection, so the client might otherwise send a request just as the server closes. HTTP/2 solves this with GOAWAY.
 //
 // http.Server.SetKeepAlivesEnabled would lose such requests too, because it closes the idle connections at once.
 func (d *Drain) Handler(next http.Handler) http.Handler {

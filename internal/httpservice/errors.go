@@ -19,14 +19,15 @@ func invalid(format string, args ...any) error {
 var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that program, "+
 	"or name another address (port 0 picks a free port)")
 
-// Unopened explains why something that the configuration names could not be opened. The error's kind is
-// Invalid, or Unavailable if the cause may go away by itself.
+// OpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the cause
+// may be temporary.
 func Unopened(what string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("%s is %w", what, ErrAddressInUse)
-	// After a boot, an address or the name server may come late. A service manager never repeats a wrong configuration.
+	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable, because a service manager does not restart a
+	// server whose configuration is invalid.
 	case errors.Is(err, pemfile.ErrMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// systemd restarts a server that ends as unavailable, and never one whose configuration is invalid.
+// systemd restarts a server that exits with the kind Unavailable, but not one that exits with Invalid.
 func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
 	t.Parallel()
 	tests := map[error]error{

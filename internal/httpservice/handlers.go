@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// Handlers waits for running request handlers. http.Server does not: its Close cuts the connections but
-// leaves the handlers running. A handler that reads from a closed state would crash the process.
+// Handlers tracks running request handlers, so that shutdown can wait for them. http.Server.Close closes the connections but
+// leaves the handlers running, and a handler that read from the closed state database would crash the process.
 type Handlers struct {
 	running sync.RWMutex // each handler holds it for reading
 	over    bool         // guarded by running
 }
 
-// Run calls handle and returns true. After End it returns false and does not call handle.
+// Run calls handle and returns true. After Shutdown it returns false and does not call handle.
 func (h *Handlers) Run(handle func()) bool {
 	h.running.RLock()
 	defer h.running.RUnlock()
@@ -23,18 +23,17 @@ func (h *Handlers) Run(handle func()) bool {
 	return true
 }
 
-// Guard returns a handler that passes requests to next by way of Run.
+// Guard wraps next so that each request goes through Run.
 func (h *Handlers) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !h.Run(func() { next.ServeHTTP(w, r) }) {
-			panic(http.ErrAbortHandler) // or the answer would be an empty 200
+			panic(http.ErrAbortHandler) // otherwise the response would be an empty 200
 		}
 	})
 }
 
-// End waits until no handler runs, and lets no new one begin. It has no timeout. A handler whose connection
-// was cut still waits at most wire.MaxWait for the cluster, and for the disk as long as closing the state
-// does.
+// Shutdown waits for running handlers, and rejects new ones. It needs no timeout: once its connection is closed, a handler waits
+// at most wire.MaxWait for the cluster, and a slow disk would delay closing the state just as long.
 func (h *Handlers) End() {
 	h.running.Lock()
 	defer h.running.Unlock()

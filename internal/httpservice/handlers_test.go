@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestEndWaitsForRunningHandlers checks that End waits for running handlers, and that no handler begins afterwards.
+// Shutdown must also reject handlers that start afterwards.
 func TestEndWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h Handlers
@@ -22,7 +22,7 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 		close(ended)
 	}()
 
-	for h.running.TryRLock() { // which fails once End waits
+	for h.running.TryRLock() { // fails once Shutdown is waiting for the lock
 		h.running.RUnlock()
 		select {
 		case <-ended:

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// The owner of a directory can put a link in the place of any file that root is about to write there.
+// A directory's owner could replace any file that root is about to write there with a symlink.
 func TestWritesDoNotFollowSymlinks(t *testing.T) {
 	// Each key is the name of the file that its function writes. The test plants a link under that name.
 	tests := map[string]func(dir string) error{

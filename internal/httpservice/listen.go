@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// MostUnsent is how many unsent bytes the system buffers for each connection. By default it buffers some MB,
-// and the server would render as much even for a client that reads nothing.
+// MaxUnsentBytes limits how much unsent data the kernel buffers for each connection. The default is several MB, which the server
+// would render even for a client that reads nothing.
 const MostUnsent = 128 << 10
 
 // Listen opens a listener. Only a TestMain replaces it, together with outbound.Dial.
@@ -24,28 +24,28 @@ func ListenTCP(address string) (net.Listener, error) {
 	return Listen(new(net.ListenConfig), context.Background(), "tcp", address)
 }
 
-// ListenHTTP opens the public listener for at most places connections.
-func ListenHTTP(c Config, places int) (*Connections, error) {
+// ListenHTTP opens the public listener, which keeps at most maxConns connections open.
+func ListenHTTP(c Config, maxConns int) (*Connections, error) {
 	listen := net.ListenConfig{Control: keepLittleUnsent}
-	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MostUnsent
+	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MaxUnsentBytes
 	l, err := Listen(&listen, context.Background(), "tcp", c.HTTP)
 	if err != nil {
 		return nil, Unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
 	}
-	return limitConnections(l, places, func(a netip.Addr) bool {
+	return limitConnections(l, maxConns, func(a netip.Addr) bool {
 		return a.IsLoopback() && !c.LimitLoopback ||
 			slices.ContainsFunc(c.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(a) })
 	}), nil
 }
 
-// AdminOff is the address of an operator's listener that does not exist.
+// AdminOff is the admin address that disables the admin socket.
 const AdminOff = "off"
 
 // MaxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
 const MaxSocketPath = 103
 
-// ListenAdmin opens the operator's listener, or returns nil if it is off. It replaces the socket of a process
-// that has ended. If a process answers there, the error is ErrAddressInUse.
+// ListenAdmin opens the admin socket, or returns nil if it is disabled. It replaces a stale socket file. If another process is
+// listening there, the error is ErrAddressInUse.
 func ListenAdmin(address string) (net.Listener, error) {
 	if address == AdminOff {
 		return nil, nil

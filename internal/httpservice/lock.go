@@ -21,10 +21,10 @@ import (
 type DirLock struct {
 	file     *flock.Flock
 	giveBack func() error
-	killed   bool // the last process has not released the lock
+	killed   bool // the previous process exited without releasing the lock
 }
 
-// running follows the process ID in the lock file, until the lock is released.
+// running is written after the process ID in the lock file, and removed when the lock is released.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
@@ -54,7 +54,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	return l, nil
 }
 
-// write replaces the content of the lock file. That serves only messages, so errors are ignored.
+// write replaces the content of the lock file. The content is only used in messages, so errors are ignored.
 func (l *DirLock) write(text string) {
 	if f, err := os.OpenFile(l.file.Path(), fileowner.LockFlags|os.O_TRUNC, 0o600); err == nil {
 		_, _ = f.WriteString(text)
@@ -69,12 +69,11 @@ func (l *DirLock) WarnIfKilled(log *slog.Logger) {
 	}
 }
 
-// checkOwn makes sure that other users cannot replace files in the data directory. It removes their
-// permission to write, and warns. If this process may not change the mode, as on a volume that root made for
-// a group, the group keeps its permission.
+// checkOwn ensures that other users cannot replace files in the data directory. It removes their write permission, and logs a
+// warning. If this process cannot change the mode, as on a volume that root created for a group, the group keeps its permission.
 //
-// It refuses a directory that everyone can still write to, and one that others can write to and use
-// (isShared). It also refuses a directory of another user, unless that user or this process is root.
+// It rejects a directory that remains world-writable, and a writable directory that other users also use (see isShared). It also
+// rejects another user's directory, unless that user or this process is root.
 func checkOwn(dir string, log *slog.Logger) error {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -145,7 +144,7 @@ func holder(lock string) string {
 	return "process " + strings.TrimSuffix(strings.TrimSpace(string(pid)), running)
 }
 
-// Release ends the reservation. Root first gives the files that it has made to the owner of the directory.
+// Release unlocks the directory. If the process is root, it first chowns the files that it created to the directory's owner.
 func (l *DirLock) Release() error {
 	if l.file.Locked() {
 		l.write("")

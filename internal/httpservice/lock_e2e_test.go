@@ -17,9 +17,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestLockDirChecksDirectoryOwner checks which directories of other users a node accepts as its data directory. It
-// accepts a directory of root that the node's group may write to. A node that runs as root accepts any
-// directory.
+// A node accepts a root-owned data directory that the node's group can write to, but not another user's directory. A node that
+// runs as root accepts any owner.
 func TestLockDirChecksDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
@@ -29,7 +28,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 		what        string
 		owner, user int
 		mode        os.FileMode
-		refused     string // what the error says; empty: the node starts
+		refused     string // expected error text; empty if LockDir succeeds
 		warned      string
 	}{
 		{what: "a volume for a group", owner: 0, user: node, mode: os.ModeSetgid | 0o775, warned: "the group of the data directory"},
@@ -81,8 +80,8 @@ func TestLockDirRejectsDirectoryWithOtherUsersFiles(t *testing.T) {
 	expectSharedDirRefused(t, dir, 0o777)
 }
 
-// runAsUser runs f as a user, and as the group with the same number. Linux keeps user and group per thread. So f
-// gets a thread of its own, which ends with it.
+// runAsUser runs f with the given user ID, and the same group ID. Linux tracks these IDs per thread, so f runs on its own OS
+// thread, which exits afterwards.
 func runAsUser(t *testing.T, user int, f func()) {
 	t.Helper()
 	done := make(chan struct{})

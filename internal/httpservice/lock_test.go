@@ -56,15 +56,14 @@ func TestOnlyAnUnreleasedLockIsReportedAsKilled(t *testing.T) {
 		return l
 	}
 
-	os.WriteFile(dir+"/LOCK", []byte("123\n"), 0o600) // as earlier releases leave it
+	os.WriteFile(dir+"/LOCK", []byte("123\n"), 0o600) // a lock file left by an earlier release
 	lock(false).Release()
-	lock(false).file.Close() // as the system does for a killed process
+	lock(false).file.Close() // simulates a killed process
 	lock(true).Release()
 	lock(false).Release()
 }
 
-// TestLockDirRemovesWritePermissionOfOthers checks that a node takes the write permission for its data directory away
-// from other users. With umask 002, for example, the group has this permission.
+// With umask 002, for example, a new data directory is group-writable. LockDir must remove that permission.
 func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -99,7 +98,7 @@ func TestLockDirRejectsStickyDirectory(t *testing.T) {
 	expectSharedDirRefused(t, t.TempDir(), os.ModeSticky|0o777)
 }
 
-// expectSharedDirRefused gives dir a mode, and expects that LockDir refuses it and keeps the mode.
+// expectSharedDirRefused sets the mode of dir, and checks that LockDir rejects dir and leaves the mode unchanged.
 func expectSharedDirRefused(t *testing.T, dir string, mode os.FileMode) {
 	t.Helper()
 	if err := os.Chmod(dir, mode); err != nil {
@@ -113,8 +112,7 @@ func expectSharedDirRefused(t *testing.T, dir string, mode os.FileMode) {
 	}
 }
 
-// TestListenAdminRejectsWorldWritableDirectory checks who may write to the directory of the operator's socket: a group may, and all
-// users may not.
+// The admin socket's directory may be group-writable, but not world-writable.
 func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)
@@ -136,8 +134,7 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	l.Close()
 }
 
-// TestListenAdminReplacesOnlyStaleSocket checks that a second node does not take the operator's socket of the first. A
-// socket whose process has ended is replaced.
+// A second node must not take over a running node's admin socket. It does replace a socket whose process has exited.
 func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// peerOf returns the user and the process that have connected to a socket, as keys and values.
+// peerOf returns log attributes with the user and the process at the other end of a unix socket.
 func peerOf(c *net.UnixConn) []any {
 	var peer *unix.Ucred
 	if raw, err := c.SyscallConn(); err == nil {

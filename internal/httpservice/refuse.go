@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Refuse is like http.Error, and sends the code of a cause, if there is one, in a header.
+// WriteError is like http.Error, and also sends the cause code, if any, in the header cause.Header.
 func Refuse(w http.ResponseWriter, status int, text string, why cause.Cause) {
 	if why != "" {
 		w.Header().Set(cause.Header, string(why))

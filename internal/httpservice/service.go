@@ -19,7 +19,7 @@ import (
 // Service is a locked data directory, and a listener with its limits and its certificate. Call Lock, Listen, Serve and
 // Close, in this order.
 type Service struct {
-	Descriptors int // see CountDescriptors
+	Descriptors int // the process's open file limit
 
 	config      Config
 	log         *slog.Logger
@@ -29,7 +29,7 @@ type Service struct {
 	reload      chan struct{}
 }
 
-// Config has the settings of a Service.
+// Config configures a Service.
 type Config struct {
 	Data string // the directory to lock
 	HTTP string // host:port; without it, the service does not listen
@@ -37,7 +37,8 @@ type Config struct {
 	TLSCert string `setting:"path" help:"PEM certificate for HTTPS; reloaded when it changes"`
 	TLSKey  string `setting:"path" help:"PEM private key for --tls-cert"`
 
-	// TrustedProxies may have any number of connections. So may this machine, unless LimitLoopback is set.
+	// TrustedProxies are exempt from the per-address connection limit. Loopback clients are exempt too, unless LimitLoopback is
+	// set.
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
 
@@ -51,7 +52,7 @@ type Config struct {
 	OnLock func() error
 }
 
-// Validate checks the address and the names of the files for TLS. The error's kind is Invalid.
+// Validate checks the listen address, and that TLSCert and TLSKey are set together. The error's kind is Invalid.
 func (c Config) Validate() error {
 	if c.HTTP != "" {
 		if _, port, err := net.SplitHostPort(c.HTTP); err != nil {
@@ -66,8 +67,8 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Lock locks the directory. The error's kind is Invalid for a wrong configuration, and Unavailable if another process uses the
-// directory.
+// Lock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and Unavailable if
+// another process uses the directory.
 func Lock(c Config, log *slog.Logger) (*Service, error) {
 	descriptors, err := CountDescriptors()
 	if err := cmp.Or(c.Validate(), err); err != nil {
@@ -87,20 +88,21 @@ func Lock(c Config, log *slog.Logger) (*Service, error) {
 	return &Service{Descriptors: descriptors, config: c, log: log, lock: lock, reload: make(chan struct{}, 1)}, nil
 }
 
-// quietConnections bounds the memory that the bodies of requests take without Config.Public. Only logs and new clients call.
+// quietConnections is the connection limit of a low-traffic server, for which Config.Public is false. It bounds the memory used
+// by request bodies.
 const quietConnections = 1024
 
-// Listen binds the listener, for at most so many connections. The error's kind is Invalid for a wrong configuration. It is
-// Unavailable if another process uses the address, or if a certificate and its key do not belong together.
-func (s *Service) Listen(most int) (err error) {
+// Listen loads the certificate and opens the listener, which keeps at most maxConns connections open. The error's kind is Invalid
+// for a bad configuration. It is Unavailable if another process uses the address, or if the certificate and its key do not match.
+func (s *Service) Listen(maxConns int) (err error) {
 	if !s.config.Public {
-		most = min(most, quietConnections)
+		maxConns = min(maxConns, quietConnections)
 	}
 	if s.config.TLSCert != "" {
 		s.cert, err = OpenCertificate(s.config.TLSCert, s.config.TLSKey)
 	}
 	if s.config.HTTP != "" && err == nil {
-		s.connections, err = ListenHTTP(s.config, most)
+		s.connections, err = ListenHTTP(s.config, maxConns)
 	}
 	return err
 }
@@ -116,7 +118,7 @@ func (s *Service) URL() string {
 	return "http://" + s.connections.Addr().String()
 }
 
-// Data returns the directory that is locked.
+// DataDir returns the locked data directory.
 func (s *Service) Data() string { return s.config.Data }
 
 // Certificate returns the certificate of the listener, or nil without TLS.
@@ -125,7 +127,7 @@ func (s *Service) Certificate() *Certificate { return s.cert }
 // Connections returns the listener, or nil if there is none.
 func (s *Service) Connections() *Connections { return s.connections }
 
-// Serve answers requests until ctx is done, and waits for their handlers.
+// Serve serves requests until ctx is done, and then waits for the running handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	server := HTTPServer(h, s.log)
 	s.connections.Serves(server)
@@ -152,7 +154,7 @@ func (s *Service) followCertificate(ctx context.Context) {
 		select {
 		case <-tick:
 		case <-s.reload:
-			reloads = ReloadLog{} // so that the operator sees a lasting error again
+			reloads = ReloadLog{} // so that a persistent error is logged again
 		case <-ctx.Done():
 			return
 		}
@@ -160,7 +162,7 @@ func (s *Service) followCertificate(ctx context.Context) {
 	}
 }
 
-// Reload makes Serve look at the certificate's files at once.
+// Reload makes Serve check the certificate files immediately.
 func (s *Service) Reload() {
 	select {
 	case s.reload <- struct{}{}:
@@ -198,8 +200,8 @@ func Serve(s *http.Server, l net.Listener) error {
 	return nil
 }
 
-// ServeUntil runs s on l until ctx is done. The requests under way then get grace to end, and are cut off after it. It returns
-// when their handlers have.
+// ServeUntil runs s on l until ctx is done. It then gives requests in progress the grace period to finish, and closes their
+// connections after that. It returns once all handlers have returned.
 func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
 	var running Handlers
 	defer running.End()

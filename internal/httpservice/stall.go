@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// LimitStall returns a writer of w that fails once the client has left a write waiting for limit. It never extends a deadline
-// of the connection.
+// LimitStall wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never extends
+// the connection's deadline.
 func LimitStall(w http.ResponseWriter, limit time.Duration) io.Writer { return stallWriter{w, limit} }
 
 type stallWriter struct {

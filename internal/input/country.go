@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Country parses a code of ISO 3166-1 in any case, also one of three letters. Like registry.ParseCountry, it takes any
-// two letters: see Doubt. The error does not quote typed.
+// Country parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two letters,
+// so see also CountryWarning. The error does not include the input.
 func Country(typed string) (registry.Country, error) {
 	code := lower(Token(typed))
 	if region, err := language.ParseRegion(code); err == nil && lower(region.ISO3()) == code && region.IsCountry() {
@@ -24,17 +24,17 @@ func Country(typed string) (registry.Country, error) {
 	return country, nil
 }
 
-// Doubt says why a country is probably not what was meant. It returns "" for a code that ISO 3166-1 has assigned, or
-// has left to users.
+// CountryWarning explains why a country code is probably a mistake. It returns "" for a code that ISO 3166-1 has assigned or has
+// reserved for users.
 func Doubt(c registry.Country) string {
-	// Reserved for places without a code of their own, or withdrawn without one successor.
+	// These codes are reserved for territories without an assigned code, or were withdrawn without a single successor.
 	const unassigned = "ac an cp cq cs dg ea eu ez fq ic nt pc su ta un yu"
 	region, err := language.ParseRegion(string(c))
 	meant := lower(region.Canonicalize().String())
 	switch {
 	case c.UserAssigned():
 		return ""
-	case c == "el": // Greece in the documents of the European Union
+	case c == "el": // the European Union's code for Greece
 		meant = "gr"
 	case err != nil, !region.IsCountry() && meant == string(c), strings.Contains(unassigned, string(c)):
 		return fmt.Sprintf("%s is not the code of a country in ISO 3166-1 (xa to xj are for tests)", c)

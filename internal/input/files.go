@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// TrustFile reads a trust file, and does not parse it. Its words have no blanks, so all blanks are plain.
+// TrustFile reads a trust file without parsing it. It normalises all whitespace, which is safe because no token in a trust file
+// contains any.
 func TrustFile(path string) ([]byte, error) {
 	text, err := ReadFile(path, proof.MaxTrust)
 	if err != nil {
@@ -37,7 +38,7 @@ func Statement(path string) ([]byte, error) {
 	return text, err
 }
 
-// JSONFile reads a file as JSON does. What is signed in it stays as it is.
+// JSONFile reads a file and cleans it up with JSON. Strings are not modified, so signed values stay valid.
 func JSONFile(path string, limit int) ([]byte, error) {
 	text, err := ReadFile(path, limit)
 	if err != nil {
@@ -49,7 +50,8 @@ func JSONFile(path string, limit int) ([]byte, error) {
 	return text, nil
 }
 
-// Certificates returns a file of certificates or keys as PEM. It also takes certificates as DER, which Windows exports.
+// Certificates converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which Windows
+// exports.
 func Certificates(saved []byte, name string) (blocks []byte, err error) {
 	if certificates, err := x509.ParseCertificates(saved); err == nil {
 		for _, c := range certificates {
@@ -61,7 +63,7 @@ func Certificates(saved []byte, name string) (blocks []byte, err error) {
 	return PEM(text), err
 }
 
-// ReadLimited reads a stream whose exact bytes count, and refuses more than limit bytes. Its errors are usage errors.
+// ReadLimited reads r without any clean-up, and fails if it has more than limit bytes. Its errors are usage errors.
 func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err == nil && len(text) > limit {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// fold removes what does not tell two names apart: case, blanks, hyphens and underscores.
+// fold normalises a name for comparison: it lowercases the name, and removes whitespace, hyphens and underscores.
 func fold(name string) string {
 	return strings.Map(func(r rune) rune {
 		if isBlank(r) || r == '-' || r == '_' {
@@ -16,8 +16,8 @@ func fold(name string) string {
 	}, lower(Trim(name)))
 }
 
-// OneOf returns the valid value that typed is, apart from case, quotes, blanks, hyphens and underscores. The error
-// lists the valid values and names the nearest. It does not quote typed.
+// OneOf returns the valid value that matches typed, ignoring case, quotes, whitespace, hyphens and underscores. The error lists
+// the valid values and suggests the closest. It does not include the input.
 func OneOf(typed string, valid ...string) (string, error) {
 	if i := slices.IndexFunc(valid, func(v string) bool { return fold(v) == fold(typed) }); i >= 0 {
 		return valid[i], nil
@@ -32,10 +32,10 @@ func list(values []string) string {
 	return strings.Join(values, "")
 }
 
-// DidYouMean is Suggest for what Nearest finds.
+// DidYouMean returns an error message suffix that suggests the valid values closest to typed, or "" if none is close.
 func DidYouMean(typed string, valid []string) string { return Suggest(Nearest(typed, valid)) }
 
-// Suggest returns the end of a message, such as ": did you mean resolve?", or "" without values.
+// Suggest returns an error message suffix such as ": did you mean resolve?", or "" if values is empty.
 func Suggest(values []string) string {
 	if len(values) == 0 {
 		return ""
@@ -43,14 +43,15 @@ func Suggest(values []string) string {
 	return ": did you mean " + list(values) + "?"
 }
 
-// Nearest returns up to three valid values that typed may be a slip for, or a part of. They are equally near.
+// Nearest returns up to three valid values for which typed may be a typo or an abbreviation. Only the values that tie for the
+// best match are returned.
 func Nearest(typed string, valid []string) (near []string) {
 	word := fold(typed)
 	if word == "" || len(word) > 100 {
 		return nil
 	}
 
-	const begins, contains = 3, 5 // ranks between those of one, two and three slips, which count twice
+	const begins, contains = 3, 5 // lower is better; one, two and three typos rank 2, 4 and 6
 	best := 7
 	for _, v := range valid {
 		name := fold(v)

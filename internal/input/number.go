@@ -15,8 +15,8 @@ var (
 	padded  = regexp.MustCompile(`^([+-]?)0+(\d+)$`)
 )
 
-// Whole returns a whole number as strconv takes it with base 0: without separators of thousands, and without zeros
-// in front, which would make it octal. Other text is only trimmed.
+// NormaliseInt prepares a typed integer for strconv.ParseInt with base 0. It removes thousands separators, and leading zeros,
+// which would make the number octal. Any other text is only trimmed.
 func Whole(typed string) string {
 	text := spaced(typed)
 	if grouped.MatchString(text) {
@@ -25,10 +25,11 @@ func Whole(typed string) string {
 	return padded.ReplaceAllString(text, "$1$2")
 }
 
-// Amount returns a sum of money with a decimal point. It leaves a comma before three digits, which may be either.
+// Amount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it may be a
+// thousands separator.
 func Amount(typed string) string { return cents.ReplaceAllString(Trim(typed), "$1.$2") }
 
-// Bool parses what strconv.ParseBool does, and yes, no, on and off, in any case.
+// Bool is like strconv.ParseBool, but ignores case and also accepts yes, no, on and off.
 func Bool(typed string) (bool, error) {
 	switch lower(Trim(typed)) {
 	case "true", "t", "1", "yes", "y", "on":
@@ -41,8 +42,9 @@ func Bool(typed string) (bool, error) {
 
 var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 
-// Days returns a number of days as registry.ParseDays takes it: P90D for 90d, "90 days" and 90, P14D for 2w. Other
-// text is only trimmed, so that the parser refuses it. Months and years have no one length.
+// Days converts a typed period to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become P90D, and 2w becomes
+// P14D. Any other text is only trimmed, so the parser rejects it. Months and years are not supported, because their length
+// varies.
 func Days(typed string) string {
 	m := days.FindStringSubmatch(lower(spaced(typed)))
 	if m == nil {
@@ -62,7 +64,8 @@ func Days(typed string) string {
 	return registry.Days(n).String()
 }
 
-// Frequency is Days for registry.ParseFrequency: 4/P30D for 4/30d, 1/P7D for 1/week.
+// Frequency converts a typed frequency to the form that registry.ParseFrequency accepts: 4/30d becomes 4/P30D, and 1/week becomes
+// 1/P7D.
 func Frequency(typed string) string {
 	count, span, ok := strings.Cut(Trim(typed), "/")
 	if !ok {

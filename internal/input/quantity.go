@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// quantity is a number and its unit. thousands finds a number such as 1.500, which is fifteen hundred in much of
-// the world, and one and a half in the rest.
+// quantity matches a number and its unit. thousands matches an ambiguous number such as 1.500, which means fifteen hundred in
+// some countries and one and a half in others.
 var (
 	quantity  = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,9})?)\s*([\pL]*)\s*`)
 	thousands = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}[.,]\d{3}($|\D)`)
 )
 
-// spaced trims a value, and turns each blank in it into a space.
+// spaced trims a value, and replaces each run of whitespace in it with one space.
 func spaced(typed string) string { return strings.Join(strings.FieldsFunc(Trim(typed), isBlank), " ") }
 
 const day = 24 * time.Hour
@@ -31,8 +31,9 @@ var timeUnits = map[string]time.Duration{
 
 var errDuration = errors.New("expected a duration such as 90s or 1h30m, or in days such as 3d")
 
-// Duration parses what time.ParseDuration does, and also days of 24 hours, weeks, words and capitals: 3d, 1d12h,
-// "5 min". Months and years have no one length, and a number alone has no unit. The error does not quote typed.
+// Duration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d, 1d12h
+// or "5 min". It rejects months and years, whose length varies, and a number without a unit. The error does not include the
+// input.
 func Duration(typed string) (time.Duration, error) {
 	rest := spaced(typed)
 	if d, err := time.ParseDuration(rest); err == nil {
@@ -73,7 +74,7 @@ var sizeUnits = map[string]int64{
 
 var errSize = errors.New("expected a number of bytes, or one with kB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 512MiB")
 
-// Size parses a number of bytes. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not quote typed.
+// Size parses a byte count with an optional unit. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not include the input.
 func Size(typed string) (int64, error) {
 	text := spaced(typed)
 	m := quantity.FindStringSubmatch(text)
@@ -94,13 +95,13 @@ func Size(typed string) (int64, error) {
 	return n, nil
 }
 
-// times multiplies a number that quantity has matched.
+// times returns number multiplied by unit. number must have been matched by the regexp quantity.
 func times(number string, unit int64) *big.Rat {
 	n, _ := new(big.Rat).SetString(number)
 	return n.Mul(n, big.NewRat(unit, 1))
 }
 
-// whole rounds down.
+// whole rounds r down, and reports whether the result fits in an int64.
 func whole(r *big.Rat) (n int64, fits bool) {
 	rounded := new(big.Int).Quo(r.Num(), r.Denom())
 	return rounded.Int64(), rounded.IsInt64()

@@ -10,19 +10,17 @@ import (
 
 var errNotText = errors.New("it is not plain text, since it has a zero byte: save a workbook as CSV, and text as UTF-8")
 
-// Reader streams a text file, and ends each line with LF. It converts UTF-16 that has a byte order mark to UTF-8. Any other file
-// keeps its bytes, so a caller that uses them as a value must call CheckUTF8.
+// Reader streams a text file, and converts its line endings to LF. It converts UTF-16 with a byte order mark to UTF-8. Other
+// encodings pass through unchanged, so a caller that uses the text as a value must call CheckUTF8.
 type Reader struct {
 	decoded io.Reader
 	afterCR bool
 }
 
-// NewReader returns a Reader of r.
 func NewReader(r io.Reader) *Reader {
 	return &Reader{decoded: transform.NewReader(r, unicode.BOMOverride(transform.Nop))}
 }
 
-// Read implements io.Reader.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.decoded.Read(p)
 	text := p[:0]

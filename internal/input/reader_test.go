@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// However Unicode text was saved, it is read as UTF-8 with \n and without trailing spaces.
+// Text in any supported encoding is read as UTF-8, with \n line endings and no trailing spaces.
 func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
@@ -41,7 +41,7 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	}
 }
 
-// No code page is assumed. Its bytes are refused in a value, and ignored in a comment.
+// The reader does not guess a legacy code page. Bytes that are not UTF-8 are an error in a value, and are ignored in a comment.
 func TestOnlyValuesMustBeUTF8(t *testing.T) {
 	t.Parallel()
 	trust := func(text string) error {
@@ -89,7 +89,7 @@ func TestReaderRefusesUTF32AndUnmarkedUTF16(t *testing.T) {
 func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	t.Parallel()
 
-	// Each value is the decoded text.
+	// Each key is a file's content, and its value is the decoded text.
 	texts := map[string]string{
 		"":                               "",
 		"a":                              "a",
@@ -155,7 +155,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		t.Errorf("got %q, %v, want the string as it is", signed, err)
 	}
 
-	// Each value is the start of the wanted error.
+	// Each value is the prefix of the expected error.
 	tests := map[string]string{
 		" ":                         "the input is empty",
 		"{\n“operator”: 1}":         "line 2: expected JSON: invalid character '“'",

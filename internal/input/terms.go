@@ -10,10 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// Vocabulary is the classes of personal data, or the purposes.
+// Vocabulary selects a set of DPV terms: the personal data classes or the purposes.
 type Vocabulary string
 
-// The two vocabularies.
 const (
 	Classes  Vocabulary = "class"
 	Purposes Vocabulary = "purpose"
@@ -29,11 +28,11 @@ func (v Vocabulary) Terms() []dpv.Term {
 	return terms
 }
 
-// Name returns a term as it is typed: its IRI without the address of the vocabulary.
+// TermName returns a term's short name, which is the part of its IRI after the "#".
 func Name(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 
-// Term returns the name of the term that typed is: by its name or its label, in any case, with or without pd: or dpv:.
-// An IRI comes back as it is. The error names the nearest terms. It does not quote typed.
+// Term returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
+// returned unchanged. The error suggests the closest terms, and does not include the input.
 func (v Vocabulary) Term(typed string) (string, error) {
 	word := Trim(typed)
 	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
@@ -57,7 +56,8 @@ func (v Vocabulary) Term(typed string) (string, error) {
 	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, Suggest(v.nearest(word, all)))
 }
 
-// nearest returns the names to suggest for word. The classes of shapes come first, since only they give access to records.
+// nearest returns the term names to suggest for word. Classes that have a shape (see package shape) come first, since only they
+// give access to records.
 func (v Vocabulary) nearest(word string, all []string) []string {
 	if v != Classes {
 		return Nearest(word, all)
@@ -77,7 +77,7 @@ func (v Vocabulary) nearest(word string, all []string) []string {
 	return names
 }
 
-// find returns the name of the term that word is or, if there is none, all names.
+// find returns the name of the term whose name or label matches word. If there is no match, it returns the names of all terms.
 func (v Vocabulary) find(word string) (name string, all []string) {
 	word = fold(word)
 	for _, term := range v.Terms() {
@@ -92,8 +92,8 @@ func (v Vocabulary) find(word string) (name string, all []string) {
 	return name, all
 }
 
-// Search returns the terms that have each of the words in their name or label, and then those that have them in the
-// name of a broader term.
+// Search returns the terms whose name or label contains all the words, followed by the terms that have a broader term whose name
+// does.
 func (v Vocabulary) Search(words ...string) []dpv.Term {
 	has := func(text string) bool {
 		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(fold(text), fold(word)) })
@@ -109,7 +109,7 @@ func (v Vocabulary) Search(words ...string) []dpv.Term {
 	return append(named, narrower...)
 }
 
-// FormatUse returns a use as --use takes it.
+// FormatUse formats a use in the syntax of the --use flag.
 func FormatUse(u registry.Purpose) string {
 	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
 		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")

@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	// largeFile is the size in bytes above which a file can be refused unread. Reading a smaller one may find a better reason.
+	// largeFile is the size in bytes above which an oversized file may be rejected without being read. Smaller files are read,
+	// which may yield a more helpful error.
 	largeFile = 16 << 20
 
-	// maxSavedPerByte is how many bytes of a file can give one byte of text: CR LF in UTF-16 gives LF.
+	// maxSavedPerByte is the most file bytes that decode to one byte of text: CR LF in UTF-16 becomes LF.
 	maxSavedPerByte = 4
 )
 
-// ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
+// ReadFile reads a text file with Reader.ReadAll. The error is fs.ErrNotExist if the file is missing.
 func ReadFile(path string, limit int) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -35,9 +36,9 @@ func tooLong(name string, limit int) error {
 	return fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
 }
 
-// Text is ReadAll for the bytes of a file.
+// Text decodes the content of a text file with Reader.ReadAll.
 func Text(saved []byte, name string) ([]byte, error) {
-	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // UTF-16 may grow by half
+	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // UTF-16 may grow by half as UTF-8
 }
 
 // CheckUTF8 returns an error that names the first line of text that is not UTF-8.
@@ -52,11 +53,11 @@ func CheckUTF8(text []byte) error {
 	return nil
 }
 
-// NotUTF8 is the error for a value in this line that is not UTF-8.
+// NotUTF8 returns the error for invalid UTF-8 on the given line.
 func NotUTF8(line int) error { return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line) }
 
-// ReadAll returns the whole text, without blanks at the ends of its lines. A clean file comes back byte for byte. The
-// limit is in bytes after decoding. Errors begin with name.
+// ReadAll returns the whole text, with trailing whitespace removed from each line. A file that needs no clean-up is returned
+// unchanged. The limit is in bytes after decoding. Errors begin with name.
 func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err != nil {
@@ -69,7 +70,7 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	trimmed := text[:0]
 	for line := range bytes.Lines(text) {
 		content, ended := bytes.CutSuffix(line, []byte("\n"))
-		content = bytes.TrimLeft(content, "\ufeff") // files that were joined have several byte order marks
+		content = bytes.TrimLeft(content, "\ufeff") // concatenated files have several byte order marks
 		trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...)
 		if ended {
 			trimmed = append(trimmed, '\n')
@@ -78,7 +79,7 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	return trimmed, nil
 }
 
-// PEM returns text without the indentation and the empty lines that PEM gets in a mail or in a configuration.
+// PEM removes the indentation and empty lines that PEM text picks up in an email or a configuration file.
 func PEM(text []byte) (blocks []byte) {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSpace(PlainSpaces(line))

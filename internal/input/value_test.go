@@ -11,8 +11,8 @@ import (
 
 const alice = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 
-// expectParsed parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the
-// wanted error.
+// expectParsed parses each key of cases, and compares the result with its value. A value that begins with "!" is a substring of
+// the expected error.
 func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
 	t.Helper()
 	for typed, want := range cases {
@@ -28,7 +28,7 @@ func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[
 	}
 }
 
-// infallible adapts a function without an error for expectParsed.
+// infallible adapts a function that cannot fail to the signature that expectParsed needs.
 func infallible(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
@@ -121,7 +121,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		"xxx":     "!two",
 	})
 
-	// Doubt returns a warning for a code that no country has, unless ISO leaves it to users, like xz.
+	// CountryWarning warns about an unassigned code, unless ISO reserves it for users, like xz.
 	expectParsed(t, infallible(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
@@ -129,7 +129,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		"xz": "",
 	})
 
-	// Of all two-letter codes outside the users' ranges, only the real countries pass without a warning.
+	// Outside the user-assigned ranges, only real countries' codes pass without a warning.
 	var assigned []registry.Country
 	for n := range 26 * 26 {
 		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
@@ -138,7 +138,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		}
 	}
 
-	if len(assigned) != 249+1 || !slices.Contains(assigned, "xk") { // Kosovo has no code but this
+	if len(assigned) != 249+1 || !slices.Contains(assigned, "xk") { // xk is Kosovo's only code
 		t.Errorf("%d countries, want the 249 of ISO 3166-1 and xk: %v", len(assigned), assigned)
 	}
 }

@@ -25,7 +25,7 @@ import (
 
 const agentKeyword = "ssh-agent"
 
-// How long one signature of an agent may take.
+// Timeouts for one ssh-agent signature, in a command and in a server.
 const (
 	CommandTimeout = time.Minute // a person may have to touch the device
 	ServerTimeout  = 5 * time.Second
@@ -68,8 +68,9 @@ func parseAgentKey(text string) (Key, error) {
 	return key, nil
 }
 
-// Signer returns the key. It connects anew for each signature, so it outlives a restart of the agent. An outage has the kind
-// Unavailable, and so has ErrAgentBusy. No error names the socket, because strangers may see it.
+// Signer returns a private key that signs through the agent. It opens a new connection for each signature, so it survives an
+// agent restart. Agent failures and ErrAgentBusy have the kind Unavailable. Errors omit the socket path, because they may reach
+// untrusted clients.
 func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 	return jws.ExternalKey(k.public, func(input []byte) ([]byte, error) {
 		if len(input) > maxAgentInput {
@@ -85,7 +86,7 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
-		why := cause.Of(err) // err names the socket
+		why := cause.Of(err) // the text of err would reveal the socket path
 		return nil, why.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
 			cmp.Or(why.Error(), "cannot connect"))
 	}
@@ -104,7 +105,7 @@ func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	return signature.Blob, nil
 }
 
-// explainRefusal asks for the agent's keys, because its refusals give no reason.
+// explainRefusal lists the agent's keys to find out why signing failed, because the agent gives no reason.
 func (k *AgentKey) explainRefusal(client agent.Agent) error {
 	keys, err := client.List()
 	if err != nil {
@@ -119,7 +120,7 @@ func (k *AgentKey) explainRefusal(client agent.Agent) error {
 	return errors.New("ssh-agent does not have the key: load it with ssh-add")
 }
 
-// fixedSizeECDSA converts a signature of SSH (RFC 5656, section 3.1.2) to r‖s.
+// fixedSizeECDSA converts an SSH ECDSA signature (RFC 5656, section 3.1.2) to r‖s.
 func fixedSizeECDSA(blob []byte) ([]byte, error) {
 	var parts struct{ R, S *big.Int }
 	if err := ssh.Unmarshal(blob, &parts); err != nil || parts.R.BitLen() > 256 || parts.S.BitLen() > 256 {

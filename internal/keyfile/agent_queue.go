@@ -8,27 +8,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxAgentCalls limits the open connections for one key. An agent signs one input at a time, and a full backlog refuses.
+// maxAgentCalls limits the open agent connections per key. An agent signs one input at a time, and its socket refuses connections
+// once the listen backlog is full.
 const maxAgentCalls = 16
 
-// ErrAgentBusy says that an agent works, but is asked for more signatures than it can make.
+// ErrAgentBusy reports that the agent is working, but cannot keep up with the signing requests.
 var ErrAgentBusy error = registry.Errorf(registry.Unavailable,
 	"ssh-agent is asked for more signatures than its device can make: lower the load, or use a faster device")
 
-// agentQueue admits as many calls as an agent can answer in time. OpenSSH's agent signs a request even if its client has gone.
-// So under overload, an agent without this queue would work only for callers that have given up.
+// agentQueue admits only as many signing requests as the agent can complete in time. OpenSSH's agent signs a request even if the
+// client has disconnected, so without this queue an overloaded agent would work only for callers that have already timed out.
 type agentQueue struct {
-	slots chan struct{} // has one element for each call that the agent has not answered
+	slots chan struct{} // semaphore for the calls in flight at the agent
 
 	mu       sync.Mutex
-	admitted int           // calls that have a slot, or wait for one
+	admitted int           // calls that hold a slot or are waiting for one
 	moved    time.Time     // when the agent last signed, or when a call found the queue empty
 	interval time.Duration // the average time for one signature
 }
 
 func newAgentQueue() *agentQueue { return &agentQueue{slots: make(chan struct{}, maxAgentCalls)} }
 
-// do calls sign in its turn, and waits for at most timeout. The call itself goes on until the agent answers.
+// do queues a call to sign, and waits at most timeout for the result. After a timeout, a call that has started continues in the
+// background until the agent responds.
 func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byte, error)) ([]byte, error) {
 	if !q.admit(timeout) {
 		return nil, ErrAgentBusy
@@ -46,7 +48,7 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	var signature []byte
 	answered := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout+CommandTimeout) // for an agent that hangs for good
+		ctx, cancel := context.WithTimeout(context.Background(), timeout+CommandTimeout) // in case the agent hangs forever
 		defer cancel()
 
 		var err error
@@ -67,8 +69,9 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	}
 }
 
-// admit counts a call, unless the calls before it need over two fifths of its timeout. That leaves as much for its own
-// signature, and a margin. An agent that has stopped is not busy: its calls are admitted, and end as an outage.
+// admit adds a call to the queue, unless the calls ahead of it would take more than two fifths of its timeout. That leaves the
+// same time again for its own signature, plus a margin. A stalled agent is not treated as busy: calls are admitted, and then time
+// out.
 func (q *agentQueue) admit(timeout time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -85,14 +88,14 @@ func (q *agentQueue) admit(timeout time.Duration) bool {
 	return true
 }
 
-// leave ends a call that admit has counted.
+// leave removes an admitted call from the queue. If the call got a signature, leave updates the average signing time.
 func (q *agentQueue) leave(signed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
 	q.admitted--
 	if signed {
-		took := min(time.Since(q.moved), ServerTimeout) // a long pause says nothing about the speed
+		took := min(time.Since(q.moved), ServerTimeout) // keeps a long stall from skewing the average
 		q.interval += (took - q.interval) / 4
 		q.moved = time.Now()
 	}

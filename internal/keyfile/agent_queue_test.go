@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// slowAgent signs one input at a time, also for a client that has gone, as OpenSSH does.
+// slowAgent is a fake ssh-agent. Like OpenSSH's, it signs one input at a time, even if the client has disconnected.
 type slowAgent struct {
 	each time.Duration
 	turn chan struct{}
@@ -38,7 +38,7 @@ func (a *slowAgent) sign(ctx context.Context) ([]byte, error) {
 	}
 }
 
-// drain waits until the agent has signed all that it was asked for, also by calls that have timed out.
+// drain waits until the agent has finished every request, including those whose callers timed out.
 func (a *slowAgent) drain() {
 	synctest.Wait()
 	a.work.Wait()
@@ -47,7 +47,7 @@ func (a *slowAgent) drain() {
 // outcomes counts the results of calls.
 type outcomes struct{ signed, busy, failed atomic.Int64 }
 
-// load makes a call after each pause for some time, and returns when all have ended.
+// load starts one call per pause, for the duration length, and waits for all calls to end.
 func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
 	o := new(outcomes)
 	var calls sync.WaitGroup
@@ -76,7 +76,7 @@ func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
 			a := newSlowAgent(each)
 			defer a.drain()
 
-			// It gets ten times as many calls as it can sign. The queue learns its speed in the first round.
+			// The agent gets ten times as many calls as it can sign. The first round lets the queue measure the agent's speed.
 			load(q, a, each/10, 30*each)
 			o := load(q, a, each/10, 100*each)
 			if o.signed.Load() < 90 || o.failed.Load() > 0 {
@@ -87,7 +87,7 @@ func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
 	}
 }
 
-// An agent that stops is reported as silent. Once it goes on, nothing is refused.
+// Calls to a stalled agent time out, and do not fail with ErrAgentBusy. Once the agent resumes, all calls succeed.
 func TestStoppedAgentIsNotBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
@@ -109,7 +109,8 @@ func TestStoppedAgentIsNotBusy(t *testing.T) {
 	})
 }
 
-// A node's checkpoint and the server's test signature can meet at a very slow module. Both have time.
+// A node may sign a checkpoint while the server makes a test signature. Even with a very slow hardware module, both calls must be
+// admitted if they fit in the timeout.
 func TestSlowAgentTakesTwoCallsThatFit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()

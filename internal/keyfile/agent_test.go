@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// agentFixture is a key, and the file that names it at a socket where nothing listens yet.
+// agentFixture holds a key whose key file points to an agent socket. Nothing listens on the socket at first.
 type agentFixture struct {
 	*testing.T
 	secret crypto.Signer
@@ -113,7 +113,7 @@ func TestAgentSignsWithBothAlgorithms(t *testing.T) {
 	}
 }
 
-// brokenModule lists its keys and cannot sign, as OpenSSH does when its PKCS#11 helper has ended.
+// brokenModule is an agent that lists its keys but cannot sign, like OpenSSH's after its PKCS#11 helper has exited.
 type brokenModule struct{ agent.Agent }
 
 func (brokenModule) Sign(ssh.PublicKey, []byte) (*ssh.Signature, error) {
@@ -142,7 +142,7 @@ func TestAgentFaultsAreNamedAndPass(t *testing.T) {
 }
 
 func TestOversizedInputNeverReachesAgent(t *testing.T) {
-	f := newAgentFixture(t, jws.Ed25519) // a call would be an outage
+	f := newAgentFixture(t, jws.Ed25519) // no agent runs, so contacting it would give Unavailable
 	if _, err := f.key.Private.Sign(make([]byte, maxAgentInput+1)); !errors.Is(err, jws.TooLarge) {
 		t.Errorf("got the error %v, want the kind TooLarge", err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// jwk is a key of RFC 7517 and RFC 8037, or a set of them.
+// jwk is a JSON Web Key (RFC 7517, RFC 8037) or a JWK Set.
 type jwk struct {
 	Type  string `json:"kty"`
 	Curve string `json:"crv"`
@@ -74,7 +74,7 @@ func parseJWK(text []byte) (Key, error) {
 	return key, nil
 }
 
-// coordinate returns 32 bytes, or nil.
+// coordinate decodes a 32-byte base64url value. It returns nil if text is invalid.
 func coordinate(text string) []byte {
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(text, "="))
 	if err != nil || len(b) != 32 {

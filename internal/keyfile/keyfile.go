@@ -1,8 +1,8 @@
-// Package keyfile reads the files in which dcann and other tools keep Ed25519 and P-256 keys, and seals them with a
-// passphrase. No error quotes a key or a passphrase.
+// Package keyfile reads Ed25519 and P-256 key files written by dcann and other tools, and encrypts them with a passphrase. Errors
+// never include a key or a passphrase.
 //
-// It reads PKCS#8, SEC1 and SubjectPublicKeyInfo as PEM or DER, the private and public keys of OpenSSH, JWK, and a
-// Multikey. Any of them may be inside an age file with a passphrase. A file may also name a key in an ssh-agent (agent.go).
+// It reads PKCS#8, SEC1 and SubjectPublicKeyInfo as PEM or DER, OpenSSH private and public keys, JWK, and Multikey. Any of them
+// may be inside a passphrase-encrypted age file. A file may also refer to a key in an ssh-agent (agent.go).
 package keyfile
 
 import (
@@ -26,19 +26,20 @@ import (
 // MaxBytes is the size of the largest key file.
 const MaxBytes = 64 << 10
 
-// Key is what a file holds.
+// Key is the parsed content of a key file.
 type Key struct {
 	Public  jws.PublicKey
 	Private *jws.PrivateKey // nil if the file has only the public key
-	Agent   *AgentKey       // set if the file names a key in an ssh-agent; Private then waits for CommandTimeout
+	Agent   *AgentKey       // set if the key is in an ssh-agent; Private then signs with CommandTimeout
 }
 
-// ErrSealed is the error of Parse for a key that needs a passphrase: see Unseal.
+// ErrEncrypted is returned by Parse for a key that needs a passphrase. See Decrypt.
 var ErrSealed = errors.New("the key is encrypted with a passphrase")
 
 const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
-// Parse reads a key that is not sealed. With ErrSealed, Key.Public is set if the format shows it.
+// Parse parses an unencrypted key file. For an encrypted file it returns ErrEncrypted, along with Key.Public if the format stores
+// the public key in the clear.
 func Parse(file []byte) (Key, error) {
 	if isAge(file) {
 		return Key{}, ErrSealed
@@ -83,14 +84,15 @@ func Parse(file []byte) (Key, error) {
 	return fromSSH(public)
 }
 
-// ParseMultikey parses a Multikey as it is typed or pasted, also as a did:key.
+// ParseMultikey parses a typed or pasted Multikey, with or without the prefix "did:key:".
 func ParseMultikey(typed string) (jws.PublicKey, error) {
 	return jws.ParseMultikey(strings.TrimPrefix(input.Token(typed), "did:key:"))
 }
 
 var errSeveral = errors.New("the file has several keys: expected one; give each a file of its own")
 
-// parsePEM takes the one key among the blocks. OpenSSL writes the curve before it, and certificates beside it.
+// parsePEM parses the single key among the PEM blocks. It skips other blocks, such as the curve parameters and certificates that
+// OpenSSL writes.
 func parsePEM(text []byte) (Key, error) {
 	var keys []*pem.Block
 	other := ""
@@ -112,8 +114,8 @@ func parsePEM(text []byte) (Key, error) {
 		return Key{}, errors.New("the key is encrypted by OpenSSL: decrypt it with openssl pkey, and encrypt it again with dcann key seal")
 	case keys[0].Type == openSSHType:
 		key, err := ssh.ParseRawPrivateKey(pem.EncodeToMemory(keys[0]))
-		if sealed, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
-			public, err := fromSSH(sealed.PublicKey)
+		if encrypted, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
+			public, err := fromSSH(encrypted.PublicKey)
 			if err == nil {
 				err = ErrSealed
 			}
@@ -151,7 +153,7 @@ func parseDER(der []byte) (Key, error) {
 
 var errRSA = errors.New("the file holds an RSA key: " + expectedKind)
 
-// fromPrivate passes a key of the standard library through the strict parser.
+// fromPrivate converts a standard library private key to a Key, validating it with jws.ParsePrivateKey.
 func fromPrivate(key any) (Key, error) {
 	switch k := key.(type) {
 	case *ed25519.PrivateKey: // from package ssh
@@ -179,7 +181,7 @@ func fromPublic(key any) (Key, error) {
 	return Key{Public: public}, err
 }
 
-// fromSSH refuses the keys of security tokens (sk-…): their signatures have another form.
+// fromSSH converts an SSH public key. It rejects security token keys (sk-…), whose signatures have a different format.
 func fromSSH(key ssh.PublicKey) (Key, error) {
 	public, ok := key.(ssh.CryptoPublicKey)
 	if !ok || strings.HasPrefix(key.Type(), "sk-") {

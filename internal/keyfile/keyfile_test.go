@@ -42,7 +42,7 @@ func newKeys() []crypto.Signer {
 	return []crypto.Signer{ed, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
 }
 
-// formats returns a key as other libraries write it.
+// formats returns a key in each supported file format, encoded by other libraries.
 func formats(key crypto.Signer) map[string]string {
 	pkcs8 := must(x509.MarshalPKCS8PrivateKey(key))
 	spki := must(x509.MarshalPKIXPublicKey(key.Public()))
@@ -68,7 +68,7 @@ func formats(key crypto.Signer) map[string]string {
 	return files
 }
 
-// resaved returns a text indented, with empty lines and CRLF, as UTF-16.
+// resaved returns text as a Windows editor might save it: indented, with empty lines and CRLF, in UTF-16.
 func resaved(text string) string {
 	return must(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(
 		"\r\n" + strings.ReplaceAll(text, "\n", " \r\n\r\n\u00a0 ")))
@@ -81,7 +81,7 @@ func TestAllFormatsGiveTheSameKey(t *testing.T) {
 		for name, file := range formats(key) {
 			saved := []string{file}
 			if !strings.HasSuffix(name, "DER") {
-				saved = append(saved, resaved(file), "\xa0"+strings.ReplaceAll(file, "\n", "\xa0\r\n")) // in Windows-1252
+				saved = append(saved, resaved(file), "\xa0"+strings.ReplaceAll(file, "\n", "\xa0\r\n")) // no-break spaces in Windows-1252
 			}
 			for i, file := range saved {
 				got, err := Parse([]byte(file))
@@ -100,10 +100,10 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	if err := errors.Join(json.Unmarshal([]byte(one["JWK"]), &mixed), json.Unmarshal([]byte(other["JWK"]), &public)); err != nil {
 		t.Fatal(err)
 	}
-	mixed["x"] = public["x"] // a JWK with the halves of two different keys
+	mixed["x"] = public["x"] // one key's private part with another's public part
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
 
-	// Each key is the content of a file, and each value is a part of the wanted error.
+	// Each map key is a file's content, and its value is a substring of the expected error.
 	tests := map[string]string{
 		"":                                  "empty",
 		"hello":                             "unknown key format: expected PEM",
@@ -126,7 +126,7 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	}
 }
 
-// sealedTo encrypts text with age, and returns both of its file formats.
+// encryptTo encrypts text with age, and returns the binary and the armored form.
 func sealedTo(r age.Recipient, text string) (binary, armored string) {
 	var file, ascii bytes.Buffer
 	w := must(age.Encrypt(&file, r))
@@ -138,7 +138,7 @@ func sealedTo(r age.Recipient, text string) (binary, armored string) {
 	return file.String(), ascii.String()
 }
 
-// A key that age or OpenSSH has encrypted opens only with its exact passphrase. The trailing space is part of it.
+// A key encrypted by age or OpenSSH can be decrypted only with the exact passphrase, including its trailing space.
 func TestUnseal(t *testing.T) {
 	t.Parallel()
 	key := newKeys()[0]
@@ -160,7 +160,7 @@ func TestUnseal(t *testing.T) {
 		}
 	}
 
-	// These files do not open even with the right passphrase. Each value is a part of the wanted error.
+	// Decrypting these files fails even with the right passphrase. Each value is a substring of the expected error.
 	//lint:ignore SA1019 X25519 keys are supported
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	tests := map[string]string{

@@ -16,31 +16,33 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// ErrPassphrase is the error of Unseal for a wrong passphrase.
+// ErrPassphrase is returned by Decrypt for a wrong passphrase.
 var ErrPassphrase = errors.New("the passphrase is wrong")
 
-// maxWork is the largest work factor of scrypt that a file may ask for. It takes 1 GiB, and age's own takes 256 MiB.
+// maxWork is the largest scrypt work factor that a file may specify. It needs 1 GiB of memory, whereas age's default needs 256
+// MiB.
 const maxWork = 20
 
-// Seal returns a file as an armored age file (c2sp.org/age), which age --decrypt opens too. It takes about a second.
+// Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which age --decrypt can also
+// open. It takes about a second.
 func Seal(file []byte, passphrase string) ([]byte, error) {
 	recipient, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
 		return nil, err
 	}
-	var sealed bytes.Buffer
-	text := armor.NewWriter(&sealed)
+	var encrypted bytes.Buffer
+	text := armor.NewWriter(&encrypted)
 	w, err := age.Encrypt(text, recipient)
 	if err != nil {
 		return nil, err
 	}
 	_, err = w.Write(file)
 	err = errors.Join(err, w.Close(), text.Close())
-	return sealed.Bytes(), err
+	return encrypted.Bytes(), err
 }
 
-// Unseal returns what Parse takes, for a file that it has refused with ErrSealed. For an age file, that is the file
-// that was sealed. For a key of OpenSSH, it is PKCS#8.
+// Decrypt decrypts a file for which Parse returned ErrEncrypted. Pass the result to Parse: it is the original content of an age
+// file, or PKCS#8 for an OpenSSH key.
 func Unseal(file []byte, passphrase string) ([]byte, error) {
 	if !isAge(file) {
 		return unsealSSH(savedPEM(file), passphrase)
@@ -48,7 +50,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 
 	identity, err := age.NewScryptIdentity(passphrase)
 	if err != nil {
-		return nil, ErrPassphrase // it is empty
+		return nil, ErrPassphrase // the passphrase is empty
 	}
 	identity.SetMaxWorkFactor(maxWork)
 
@@ -89,7 +91,7 @@ func isAge(file []byte) bool {
 	return bytes.HasPrefix(file, []byte(ageIntro)) || bytes.HasPrefix(savedPEM(file), []byte(armor.Header))
 }
 
-// IsForAgeKey reports whether a file is encrypted with age, and not with a passphrase. Such a file is no sealed key.
+// IsForAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a file.
 func IsForAgeKey(file []byte) bool {
 	_, err := age.Decrypt(unarmored(file), noIdentity{})
 	header, ok := errors.AsType[*age.NoIdentityMatchError](err)
@@ -108,7 +110,7 @@ func unarmored(file []byte) io.Reader {
 	return armor.NewReader(bytes.NewReader(savedPEM(file)))
 }
 
-// savedPEM returns nothing for a file that is not text.
+// savedPEM returns a file's content as cleaned-up PEM text, or nil if the file is not text.
 func savedPEM(file []byte) []byte {
 	text, _ := input.Text(file, "")
 	return input.PEM(text)

@@ -1,5 +1,5 @@
-// Package keyring finds the keys that a user names, checks who may read their files, and unseals them with a passphrase.
-// Package keyfile has the formats of these files.
+// Package keyring finds the key files that a user names, checks their permissions, and decrypts them with a passphrase. Package
+// keyfile implements the file formats.
 //
 // Start with Keyring in keys.go.
 package keyring

@@ -14,13 +14,13 @@ import (
 type KeyFile struct {
 	keyfile.Key
 	Path   string
-	Plain  []byte // the file without its seal; nil until it is unsealed
+	Plain  []byte // the unencrypted content; nil until an encrypted file is decrypted
 	Sealed bool
 	Saved  []byte // the file as it is on disk
 }
 
-// PeekKey reads a key file, and asks for no passphrase. Like ssh, it refuses a private key without a seal to which
-// other users have access. The error is fs.ErrNotExist if there is no file.
+// PeekKey reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users can access.
+// The error is fs.ErrNotExist if the file is missing.
 func PeekKey(path string) (KeyFile, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -52,7 +52,8 @@ func PeekKey(path string) (KeyFile, error) {
 	return k, nil
 }
 
-// OpenKey is PeekKey that also unseals. A run unseals each key once. It is not safe for concurrent use.
+// OpenKey reads a key file like PeekKey, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey is not safe
+// for concurrent use.
 func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
 	k, err := PeekKey(path)
 	if err != nil {
@@ -61,7 +62,7 @@ func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
 	return ring.Unsealed(k)
 }
 
-// Unsealed is the second half of OpenKey.
+// DecryptKey decrypts and parses a key file that PeekKey returned. It returns an unencrypted file unchanged.
 func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	if k.Plain != nil {
 		return k, nil
@@ -87,13 +88,13 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	return k, nil
 }
 
-// unsealing is the result of Keyring.Unseal.
+// decryptResult is a cached result of Keyring.Decrypt.
 type unsealing struct {
 	plain []byte
 	err   error
 }
 
-// ReadKey is OpenKey for a key that is to sign.
+// ReadKey opens a key file and returns its private key. It fails if the file holds only a public key.
 func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 	k, err := ring.OpenKey(path)
 	switch {
@@ -109,8 +110,9 @@ func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 	return *k.Private, nil
 }
 
-// SetUnattended is for servers. The keys that are read afterwards wait only briefly for an ssh-agent.
+// SetUnattended makes keys that are read afterwards use the short keyfile.ServerTimeout for ssh-agent signatures. Servers call
+// it.
 func (ring *Keyring) SetUnattended() { ring.unattended = true }
 
-// AgentKeys returns the keys in an ssh-agent that were read since SetUnattended.
+// AgentKeys returns the ssh-agent keys that ReadKey has read since SetUnattended.
 func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

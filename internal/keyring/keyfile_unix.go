@@ -8,14 +8,14 @@ import (
 	"syscall"
 )
 
-// othersHaveAccess reports whether the mode of a key's file lets other users at it.
+// othersHaveAccess reports whether a key file's mode gives other users access to it.
 func othersHaveAccess(info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return tooOpen(info.Mode(), ok && stat.Uid == 0 && os.Geteuid() != 0)
 }
 
-// tooOpen lets the group read a key that root has provided for another user, as PostgreSQL does. Kubernetes has no other
-// way to hand a secret to a process that is not root.
+// tooOpen reports whether a key file's mode is too permissive. Like PostgreSQL, it allows group read access if root provided the
+// file for another user, because Kubernetes has no other way to hand a secret to a non-root process.
 func tooOpen(mode fs.FileMode, providedByRoot bool) bool {
 	if providedByRoot {
 		return mode&0o037 != 0

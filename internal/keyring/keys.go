@@ -13,35 +13,34 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Env is what a Keyring needs from its caller. Each method is called only when its result is needed, so the caller may still
-// be reading its settings when it makes the Keyring.
+// Env is what a Keyring needs from its caller. The methods are called lazily, so the caller may create the Keyring before it has
+// finished reading its settings.
 type Env interface {
-	// WalletDir returns the directory in which keys are found by name. It is empty if there is none.
+	// WalletDir returns the directory in which keys are looked up by name, or "" if there is none.
 	WalletDir() wallet.Dir
 
-	// GivenPassphrase returns the path of a file whose first line is the passphrase, and the passphrase that counts if there is no
-	// such path. Both may be empty.
+	// GivenPassphrase returns the configured passphrase sources: the path of a file whose first line is the passphrase, and a
+	// passphrase to use if that path is empty. Both may be empty.
 	GivenPassphrase() (file, passphrase string)
 
-	// AskSecret reads a line from a person without showing it. The error is ErrNoTerminal if there is nobody to ask.
+	// AskSecret prompts for a line of input without echoing it. It returns ErrNoTerminal if there is no terminal.
 	AskSecret(prompt string) (string, error)
 
 	// Say reports a mistyped passphrase.
 	Say(format string, args ...any)
 }
 
-// Keyring finds and reads the keys of one run. It asks for each passphrase once.
+// Keyring finds and reads the keys for one command invocation. It prompts for each passphrase only once.
 type Keyring struct {
 	env        Env
-	passphrase string               // the one that was given, or typed last
-	unsealed   map[string]unsealing // by the content of the file
+	passphrase string               // the configured passphrase, or the last one typed
+	unsealed   map[string]unsealing // keyed by the encrypted file's content
 
 	unattended bool
 	noPrompts  bool
 	agentKeys  []jws.PrivateKey
 }
 
-// New returns a keyring that has read no key yet.
 func New(env Env) *Keyring { return &Keyring{env: env} }
 
 // Signer is a private key and the name of its file. Pass it on instead of reading the file again, because the
@@ -55,18 +54,18 @@ type Signer struct {
 // Key reads the private key that a flag names: a key file or, if there is no such file, the name of a key in
 // the wallet directory. Its errors are usage errors.
 func (ring *Keyring) Key(name string) (Signer, error) {
-	file, kept := ring.KeyPath(name)
+	file, inWallet := ring.KeyPath(name)
 	key, err := ring.ReadKey(file)
 	if err != nil && !exists(file) {
 		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(name))
 	} else if err != nil {
 		return Signer{}, errtag.Usage(err)
 	}
-	return Signer{key, file, kept}, nil
+	return Signer{key, file, inWallet}, nil
 }
 
-// KeyPath returns the file of the key that a flag names.
-func (ring *Keyring) KeyPath(name string) (file string, kept bool) {
+// KeyPath resolves a key flag's value to a file path. inWallet reports whether the key was found by name in the wallet directory.
+func (ring *Keyring) KeyPath(name string) (file string, inWallet bool) {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return name, false
 	}
@@ -80,14 +79,14 @@ func (ring *Keyring) KeyPath(name string) (file string, kept bool) {
 	return file, true
 }
 
-// PublicKey returns the key that a flag names: a Multikey, or the public key in a file that Key would find. private
-// is nil unless that file has the private key.
+// PublicKey resolves a flag's value to a public key. The value is a Multikey, or a key file or key name as for Key. private is
+// nil unless the file holds the private key.
 func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
 	}
 
-	file, kept := ring.KeyPath(arg)
+	file, inWallet := ring.KeyPath(arg)
 	k, err := ring.OpenKey(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !exists(file):
@@ -95,7 +94,7 @@ func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer
 	case err != nil:
 		return "", nil, errtag.Usage(err)
 	case k.Private != nil:
-		private = &Signer{*k.Private, file, kept}
+		private = &Signer{*k.Private, file, inWallet}
 	}
 	return k.Public.Multikey(), private, nil
 }
@@ -105,7 +104,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// typedKey is PublicKey for an argument that names no file.
+// typedKey parses a PublicKey argument that is not a file as a pasted Multikey.
 func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 	key, err := keyfile.ParseMultikey(arg)
 	if err == nil {
@@ -121,14 +120,14 @@ func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 		"wallet directory%s", arg, ring.nearKey(arg))
 }
 
-// nearKey returns the end of a message that names a key of the wallet directory that name may mean.
+// nearKey returns a "did you mean" suffix that suggests similarly named keys in the wallet directory.
 func (ring *Keyring) nearKey(name string) string {
 	names, _ := ring.env.WalletDir().Keys()
 	return input.DidYouMean(name, names)
 }
 
-// Rotation reads the keys of --rotation, strongest first. Each is a key file, or the Multikey of a key that
-// is kept elsewhere. strongest is the first key that comes from a file, or nil.
+// RotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
+// that is stored elsewhere. strongest is the first key whose private key is available, or nil.
 func (ring *Keyring) Rotation(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
 	for _, arg := range args {
 		public, private, err := ring.PublicKey(arg)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A misread passphrase would seal a key with letters that its owner cannot type.
+// If the passphrase were decoded wrongly, the key would be encrypted with characters that its owner cannot type.
 func TestPassphraseIsFirstLineInUTF8(t *testing.T) {
 	for saved, want := range map[string]string{
 		" grün \n":                    " grün ",

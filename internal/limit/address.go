@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// Clients tells which client has sent a request. The zero value trusts no proxy. It is safe for concurrent use.
+// Clients identifies the client that sent a request. The zero value trusts no proxy. It is safe for concurrent use.
 type Clients struct {
 	// Proxies are the networks of the proxies whose X-Forwarded-For is trusted.
 	Proxies []netip.Prefix
 
-	// LoopbackToo applies the limits to programs on this machine, too.
+	// LoopbackToo applies the limits to loopback clients, which are otherwise exempt.
 	LoopbackToo bool
 
 	lastWarning atomic.Pointer[time.Time] // see WarnOfProxy
 }
 
-// Source returns the source for which r is counted. Every request calls it, so it parses little in the usual
-// case: a program on this machine, and no trusted proxies.
+// Source returns the client whose limits apply to r. It runs for every request, so it has a fast path for the common case of a
+// loopback client and no trusted proxies.
 func (c *Clients) Source(r *http.Request) Source {
 	mayExempt := !c.LoopbackToo && len(c.Proxies) == 0
 	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
@@ -42,8 +42,9 @@ const warnEvery = time.Hour
 // sharedSpace is the range of RFC 6598, which clouds and container networks use like a private one.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
-// WarnOfProxy logs that a proxy on this machine or on a private network is not among the trusted proxies. All clients of that
-// proxy share the limits of one address. A public address gets no warning, because anybody can send the headers.
+// WarnOfProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since all of
+// that proxy's clients then share one address's limits. It ignores public addresses, because anybody can send the forwarding
+// headers.
 func (c *Clients) WarnOfProxy(r *http.Request, log *slog.Logger) {
 	if !isForwarded(r) && (!isLoopback(r.RemoteAddr) || !throughProxy(r)) {
 		return
@@ -68,12 +69,11 @@ func (c *Clients) WarnOfProxy(r *http.Request, log *slog.Logger) {
 	}
 }
 
-// Address returns the address for which a request is counted. local reports whether a program on this
-// machine sent it.
+// Address returns the client address whose limits apply to r. local reports whether a program on this machine sent the request.
 //
-// Behind trusted proxies, it is the last address in X-Forwarded-For that is not a trusted proxy's. The client
-// may have written anything to the left of it. Requests whose address cannot be read share the zero address.
-// They are counted too, except from a unix socket.
+// Behind trusted proxies, the client is the rightmost address in X-Forwarded-For that is not a trusted proxy, because the client
+// can forge anything to its left. Requests whose address cannot be parsed share the zero address and its limits. Requests from a
+// unix socket also get the zero address, but are local.
 func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 	port, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
@@ -124,8 +124,8 @@ func parseHop(s string) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// forItself reports whether a program on this machine made a request for itself. r must come from a loopback
-// address. Other clients reach one through a proxy on this machine, or through a web page in a browser on it.
+// forItself reports whether a local program sent r on its own behalf, and not as a proxy or as a browser running a web page. r
+// must come from a loopback address.
 func forItself(r *http.Request) bool { return !FromPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.
@@ -135,15 +135,14 @@ func isForwarded(r *http.Request) bool {
 	return len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
 }
 
-// FromPage reports whether a web page made the request, according to the headers that browsers send to
-// loopback addresses. A page can evade this check by making its own name point to this machine: see
-// NamesLoopback.
+// FromWebPage reports whether a web page made the request, judging by the headers that browsers send to loopback addresses. A
+// page can evade this check with DNS rebinding: see IsLoopbackHost.
 func FromPage(r *http.Request) bool {
 	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
 }
 
-// NamesLoopback reports whether a Host header names this machine by localhost or a loopback address. A web
-// page can make its own name point to 127.0.0.1 (DNS rebinding). The browser then sends that name as Host.
+// IsLoopbackHost reports whether a Host header is localhost or a loopback address. This detects DNS rebinding, in which a web
+// page points its own host name at 127.0.0.1, because the browser still sends that name as Host.
 func NamesLoopback(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -152,21 +151,20 @@ func NamesLoopback(host string) bool {
 	return err == nil && addr.IsLoopback() || strings.EqualFold(host, "localhost")
 }
 
-// isLoopback reports whether the text of an address with a port begins like a loopback address. Every request
-// needs it, so it parses nothing and knows only the usual spellings.
+// isLoopback reports whether a host:port string starts with a loopback address. It runs for every request, so it does no parsing
+// and recognises only the usual spellings.
 func isLoopback(remote string) bool {
 	return strings.HasPrefix(remote, "127.") || strings.HasPrefix(remote, "[::1]:")
 }
 
-// Source is the client for which rates and budgets count a request.
+// Source identifies a client for rate limits and budgets.
 type Source struct {
 	Address netip.Prefix // an IPv4 address, or the /64 of an IPv6 address
 	Site    netip.Prefix // the /48 of an IPv6 address; not valid for IPv4
-	Exempt  bool         // not limited by address
+	Exempt  bool         // exempt from per-address limits
 }
 
-// SourceOf returns the source for which the limits count requests from an address. All invalid addresses
-// count as one source.
+// SourceOf returns the Source for an IP address. All invalid addresses share one Source.
 func SourceOf(a netip.Addr) (s Source) {
 	if a.Is6() {
 		s.Address, _ = a.Prefix(64)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// X-Forwarded-For (header) counts only if the peer (remote) is a trusted proxy. The client is then its rightmost address
-// that is no trusted proxy. "invalid IP" is how the zero address prints.
+// X-Forwarded-For (header) is used only if the peer (remote) is a trusted proxy. The client is then the header's rightmost
+// address that is not a trusted proxy. The zero address prints as "invalid IP".
 func TestClientAddress(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}
@@ -57,8 +57,7 @@ func TestClientAddress(t *testing.T) {
 	}
 }
 
-// TestOnlyLocalProgramsAreExemptFromLimits checks that the limits apply to a web page in a browser on this
-// machine, and to clients behind a proxy that trusted-proxies does not name.
+// The limits still apply to a web page in a local browser, and to clients behind a local proxy that is not in trusted-proxies.
 func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 	t.Parallel()
 	tests := []struct {

@@ -10,37 +10,37 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NoTotal is the total of a budget that is limited only by the shares of addresses.
+// NoTotal is the Total of a Budget that has only per-address limits.
 const NoTotal = math.MaxInt64 / 2
 
-// Budget limits how much of one resource the requests under way may hold (Budgets in docs/reference/limits.md).
+// Budget limits how much of one resource the requests in progress may hold (Budgets in docs/reference/limits.md).
 //
-// An address may hold its share, but never more than a quarter of what is free. An IPv6 /48 may hold
-// wire.SiteShares times the share, but never more than half of what is free. So a few clients cannot take
-// everything. Each further client gets less, and a client that holds nothing yet still finds room.
+// One address may hold up to Share, but never more than a quarter of what is free. An IPv6 /48 may hold wire.SiteShares times
+// Share, but never more than half of what is free. So a few clients cannot take everything: each further client gets less, and a
+// new client still finds room.
 //
 // Set the exported fields before the first use. A Budget is safe for concurrent use.
 type Budget struct {
 	Total, Share int64
 
-	// Short is the most that a short request holds. A Reservation that is larger must leave a quarter of the total free.
+	// MaxSmall is the largest Reservation that may use the whole Total. A larger one must leave a quarter of Total free.
 	Short int
 
-	// Refuse returns the error for a refusal of this kind. It may be called under a lock, so it must not block.
+	// Refuse builds the error of the given kind for a rejected request. It may be called under a lock, so it must not block.
 	Refuse func(registry.Kind) error
 
 	used atomic.Int64
 	mu   sync.Mutex
-	held map[netip.Prefix]int64 // by /32, /64 and /48; only clients that hold something
+	held map[netip.Prefix]int64 // keyed by /32, /64 and /48; has no zero entries
 }
 
-// Take takes n for a client. The caller returns it with Give. The error's kind is Unavailable if the server has
+// Acquire reserves n units for a client. The caller returns them with Release. The error's kind is Unavailable if the server has
 // too little left, or if the client holds nothing yet. Otherwise it is Quota.
 func (b *Budget) Take(from Source, n int64) error {
 	return b.takeOf(b.Total, from, n)
 }
 
-// takeOf is like Take, but uses total instead of the budget's own total.
+// takeOf is like Acquire, but uses total in place of b.Total.
 func (b *Budget) takeOf(total int64, from Source, n int64) error {
 	free := total - b.used.Add(n) + n
 	if free < n {
@@ -58,7 +58,7 @@ func (b *Budget) takeOf(total int64, from Source, n int64) error {
 		b.add(from, n)
 		return nil
 	}
-	if address == n { // the client holds nothing whose end it could wait for
+	if address == n { // the client holds nothing, so it is not to blame
 		return b.refuse(n, registry.Unavailable)
 	}
 	return b.refuse(n, registry.Quota)
@@ -69,7 +69,7 @@ func (b *Budget) refuse(n int64, kind registry.Kind) error {
 	return b.Refuse(kind)
 }
 
-// Give returns n of what Take took.
+// Release returns n units that Acquire reserved.
 func (b *Budget) Give(from Source, n int64) {
 	b.used.Add(-n)
 	if !from.Exempt {
@@ -79,10 +79,10 @@ func (b *Budget) Give(from Source, n int64) {
 	}
 }
 
-// Used returns how much is taken.
+// Used returns the amount that all clients together hold.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// Held returns how much the address of a client holds.
+// Held returns the amount that a client's address holds.
 func (b *Budget) Held(from Source) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,15 +106,15 @@ func (b *Budget) add(from Source, n int64) {
 	}
 }
 
-// Reservation is one request's part of a budget. Its size changes while the request is answered. A Reservation is not safe
-// for concurrent use.
+// Reservation is the part of a Budget that one request holds. It can be resized while the request is handled. A Reservation is
+// not safe for concurrent use.
 type Reservation struct {
 	Of   *Budget
 	From Source
 	size int64
 }
 
-// Resize changes the reservation to size. If it grows, the errors are those of Take. It can always shrink.
+// Resize changes the reservation's size. Growing can fail with the errors of Budget.Acquire. Shrinking always succeeds.
 func (r *Reservation) Resize(size int) error {
 	more := int64(size) - r.size
 	if more <= 0 {
@@ -134,8 +134,8 @@ func (r *Reservation) Resize(size int) error {
 	return nil
 }
 
-// Size returns how much is held.
+// Size returns the amount currently reserved.
 func (r *Reservation) Size() int64 { return r.size }
 
-// Release returns all that is held. Call it once.
+// Release returns the whole reservation to the budget. Call it only once.
 func (r *Reservation) Release() { r.Of.Give(r.From, r.size) }

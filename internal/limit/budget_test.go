@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestBudgetLeavesRoomForLaterClients checks that a later client finds room, however many clients take all that they can
-// get. At the end, everything must have been given back.
+// A new client must find room, however many earlier clients have taken all they can. Once everything is released, the budget must
+// be empty.
 func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 	t.Parallel()
 	const total = 1000
@@ -42,8 +42,8 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		}
 	}
 
-	// One customer with a /48 has 65,536 networks that each count as an address. Together they get only wire.SiteShares
-	// shares.
+	// A client with a /48 has 65,536 /64 networks, each of which is limited like one address. Together they get only
+	// wire.SiteShares times an address's share.
 	b := &Budget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 	for i := range 200 {
 		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))

@@ -10,16 +10,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Rates limit how often an address may do something. An IPv6 /48 may do it wire.SiteShares times as often. A
-// nil *Rates has no limit.
+// Rates is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil *Rates allows
+// everything.
 type Rates struct{ address, site *Buckets[netip.Addr] }
 
-// NewRates allows an address rate a second in the long run, and burst at once.
+// NewRates returns a limiter that allows each address rate tokens per second, with bursts of up to burst.
 func NewRates(rate, burst float64) *Rates {
 	return &Rates{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
 }
 
-// Take counts n, or returns how long it will be until n are allowed.
+// Take consumes n of the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
 func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration) {
 	if r == nil || from.Exempt {
 		return 0
@@ -35,7 +35,7 @@ func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration)
 	return wait
 }
 
-// Give undoes a count of n. If n is negative, it counts -n more, and never refuses.
+// Refund returns n tokens to the client. A negative n charges -n more tokens, even if that exceeds the limit.
 func (r *Rates) Give(from Source, n float64, now time.Time) {
 	if r == nil || from.Exempt {
 		return
@@ -61,8 +61,8 @@ func (r *Rates) Exhausted(now time.Time) (all []netip.Prefix) {
 	return all
 }
 
-// Buckets are token buckets by key, such as an address or an identifier. Each gains rate tokens a second, up to burst. Unlike x/time/rate, the
-// table has a bounded size, and tokens can be returned.
+// Buckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up to
+// burst. Unlike with x/time/rate, memory use is bounded and tokens can be refunded.
 type Buckets[K comparable] struct {
 	rate, burst float64
 	seed        maphash.Seed
@@ -71,7 +71,7 @@ type Buckets[K comparable] struct {
 
 const (
 	bucketShards   = 64
-	bucketsInShard = 2048 // in all about 130,000 addresses, 12 MB
+	bucketsInShard = 2048 // about 130,000 keys in total, or 12 MB
 )
 
 type bucketShard[K comparable] struct {
@@ -85,7 +85,7 @@ type bucket struct {
 	dropped int // see AllowLine
 }
 
-// NewBuckets returns full buckets.
+// NewBuckets returns a set of buckets that start full.
 func NewBuckets[K comparable](rate, burst float64) *Buckets[K] {
 	b := &Buckets[K]{rate: rate, burst: burst, seed: maphash.MakeSeed()}
 	for i := range b.shards {
@@ -94,7 +94,7 @@ func NewBuckets[K comparable](rate, burst float64) *Buckets[K] {
 	return b
 }
 
-// Take takes n tokens, or returns how long it will be until there are n.
+// Take consumes n tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
 func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	s := b.shard(a)
 	s.mu.Lock()
@@ -103,13 +103,14 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	if e.tokens >= n {
 		e.tokens -= n
 	} else {
-		wait = max(time.Duration((n-e.tokens)/b.rate*float64(time.Second)), 1) // 0 would say that they were taken
+		wait = max(time.Duration((n-e.tokens)/b.rate*float64(time.Second)), 1) // 0 would mean success
 	}
 	s.entries[a] = e
 	return wait
 }
 
-// AllowLine takes a token for a line in a log. dropped is how many lines it has refused since it last allowed one for this key.
+// AllowLine rate-limits log lines: it consumes one token, and reports whether to log. dropped is the number of lines suppressed
+// for this key since the last allowed line.
 func (b *Buckets[K]) AllowLine(a K, now time.Time) (dropped int, ok bool) {
 	s := b.shard(a)
 	s.mu.Lock()
@@ -125,7 +126,7 @@ func (b *Buckets[K]) AllowLine(a K, now time.Time) (dropped int, ok bool) {
 	return e.dropped, true
 }
 
-// Give returns n tokens. If n is negative, it takes -n tokens, down to a debt of burst.
+// Refund returns n tokens to a bucket. A negative n charges -n tokens, up to a debt of burst.
 func (b *Buckets[K]) Give(a K, n float64, now time.Time) {
 	s := b.shard(a)
 	s.mu.Lock()
@@ -135,8 +136,8 @@ func (b *Buckets[K]) Give(a K, n float64, now time.Time) {
 	s.entries[a] = e
 }
 
-// exhausted returns the keys that have less than a tenth of the burst, or no whole token. A bucket refills all the time, so
-// that of a client at its limit is seldom quite empty.
+// exhausted returns the keys whose bucket holds less than a tenth of the burst, or less than one token. Buckets refill
+// continuously, so even a client at its limit rarely has a completely empty one.
 func (b *Buckets[K]) exhausted(now time.Time) (keys []K) {
 	low := max(b.burst/10, 1)
 	for i := range b.shards {
@@ -156,7 +157,7 @@ func (b *Buckets[K]) shard(a K) *bucketShard[K] {
 	return &b.shards[maphash.Comparable(b.seed, a)%bucketShards]
 }
 
-// fill returns the bucket of a as it is now. The caller holds s.mu.
+// fill returns the bucket for key a, refilled up to now. The caller holds s.mu.
 func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 	e, ok := s.entries[a]
 	if !ok {
@@ -176,9 +177,8 @@ func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
 	return e
 }
 
-// forget deletes one entry to make room. Of up to 16 entries, in the order in which the map gives them, it
-// deletes the fullest. So an address over its limit is the last to be forgotten, however many other addresses
-// appear.
+// forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. So an
+// address that is over its limit is evicted last, however many other addresses appear.
 func (b *Buckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
 	most := -b.burst - 1

@@ -36,7 +36,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 		t.Errorf("after a token was given back: got the wait %v, want 0", wait)
 	}
 
-	// A negative Give is a charge. The debt stops at 20 tokens, so the next take lacks 21, which need 2.1 s.
+	// A negative refund is a charge. The debt is capped at 20 tokens, so the next Take is 21 tokens short, or 2.1 s.
 	b.Give(a, -1000, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
 		t.Errorf("in debt: got the wait %v, want 2.1s, since debt is capped at one burst", wait)
@@ -51,7 +51,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[int](3, 1) // a token takes a third of a second, which is no whole number of nanoseconds
+	b := NewBuckets[int](3, 1) // a third of a second per token is not a whole number of nanoseconds
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
 	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {
@@ -59,8 +59,7 @@ func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	}
 }
 
-// TestBucketsEvictOnlyAddressesUnderLimit checks that the table stays small, however many addresses come, and that it
-// does not forget the one address over its limit.
+// The table must stay bounded however many addresses appear, and must not evict the one address that is over its limit.
 func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
@@ -89,8 +88,8 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	}
 }
 
-// TestRatesLimitWholeIPv6Site checks that a customer with a /48 gets only a few times the limit of one address. A
-// /48 has 65,536 networks of the size that counts as one address.
+// A /48 contains 65,536 /64 networks, each of which is limited like one address. Together they must get only a few times an
+// address's limit.
 func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	t.Parallel()
 	r := NewRates(1, 2) // an address gets 1 token a second, and a burst of 2

@@ -1,5 +1,5 @@
-// Package listretry decides whether a failed row of a list is retried. The retry time counts once for each server and outage, so a
-// list survives a short outage, and a dead server delays it only once.
+// Package listretry decides whether to retry a failed item of a list. All items on one server share a single retry window per
+// outage. So a list survives a short outage, and a dead server delays the list only once.
 package listretry
 
 import (
@@ -8,30 +8,31 @@ import (
 	"time"
 )
 
-// forgetAfter is how long an outage is remembered, beyond the retry time, if nothing confirms it.
+// forgetAfter is how long an outage without further failures is remembered, in addition to the retry window.
 const forgetAfter = time.Minute
 
-// UnknownWait is the wait of a failure that a resolver may repeat without saying for how long.
+// UnknownWait is the wait to pass to Tracker.Failed when a resolver may keep returning a cached failure, and has not said for how
+// long.
 const UnknownWait time.Duration = -1
 
-// Windows tracks the outages of servers, and of single items on them. It is safe for concurrent use.
+// Tracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
 type Windows struct {
 	retry time.Duration
 
 	mu      sync.Mutex
 	servers map[string]outage
-	items   map[string]outage // so that an item that always fails is not retried after each success of its server
+	items   map[string]outage // gives a bad item its own window, which the server's successes do not reset
 }
 
 // outage has the times of the first and the latest failure.
 type outage struct{ first, latest time.Time }
 
-// New returns Windows in which each outage is retried for this long.
+// New returns a Tracker that retries each outage for the given duration.
 func New(retry time.Duration) *Windows {
 	return &Windows{retry: retry, servers: map[string]outage{}, items: map[string]outage{}}
 }
 
-// Failed records a failure, and reports whether to try again after the wait that the server has asked for.
+// Failed records a failure, and reports whether the caller should retry. wait is the delay that the server has requested.
 func (w *Windows) Failed(server, item string, wait time.Duration) (again bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -56,7 +57,7 @@ func (w *Windows) Succeeded(server, item string) {
 	delete(w.items, item)
 }
 
-// Exhausted returns the servers that have still failed after their retry time.
+// Exhausted returns the servers that were still failing at the end of their retry window.
 func (w *Windows) Exhausted() (servers []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,10 +70,10 @@ func (w *Windows) Exhausted() (servers []string) {
 	return servers
 }
 
-// allows reports whether an outage has time left for another try.
+// allows reports whether an outage's retry window has time for another attempt.
 //
-// The last try may come after the retry time. A resolver repeats a failure for up to a quarter of the outage's duration, in whole
-// seconds, so only such a try shows whether the outage has ended in time.
+// The last attempt may come after the window has ended. A resolver keeps returning a cached failure for up to a quarter of the
+// outage's duration, in whole seconds, so only a late attempt can show whether the server recovered within the window.
 func (w *Windows) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second
@@ -91,7 +92,7 @@ func (w *Windows) prolonged(o outage) outage {
 	return o
 }
 
-// hasExpired is also true for the zero outage.
+// hasExpired reports whether an outage is old enough to be forgotten. The zero outage has expired.
 func (w *Windows) hasExpired(o outage) bool {
 	return o.latest.IsZero() || time.Since(o.latest)-w.retry > forgetAfter
 }

@@ -75,7 +75,7 @@ func splitQuoted(s string, separator byte) iter.Seq[string] {
 	}
 }
 
-// qualityOf reads the value of q. Anything but a number between 0 and 1 counts as 1.
+// qualityOf parses a q parameter's value. It returns 1 for anything but a number between 0 and 1.
 func qualityOf(value string) float64 {
 	if q, err := strconv.ParseFloat(value, 64); err == nil && q >= 0 && q <= 1 {
 		return q

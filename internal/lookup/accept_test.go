@@ -86,7 +86,7 @@ func TestAcceptsEvents(t *testing.T) {
 	}
 }
 
-// codingOf picks the compression for an Accept-Encoding header, or "" for none. A coding must be named, and zstd wins a tie.
+// codingOf picks the compression for an Accept-Encoding header, or "" for none. The wildcard is ignored, and zstd wins a tie.
 func TestCodingOf(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{

@@ -26,7 +26,7 @@ type AsOf struct {
 	incomplete []string // Dcann-Incomplete: why a document may lack a service
 }
 
-// Put sets the freshness headers in h.
+// SetHeaders sets the freshness headers in h.
 func (at AsOf) Put(h http.Header) {
 	h["Dcann-Index"] = at.Index
 	h["Dcann-Staleness"] = at.Staleness
@@ -45,8 +45,8 @@ func (at AsOf) Put(h http.Header) {
 	}
 }
 
-// proved returns at, with the headers that describe a resolver's proof: its age, and whether it is stale or incomplete. On a
-// node p is nil, and at is returned unchanged.
+// proved adds to at the headers that describe a resolver's proof: its age, and whether it is stale or incomplete. On a node p is
+// nil, and at is returned unchanged.
 func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 	if p == nil {
 		return at
@@ -64,8 +64,8 @@ func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 	return at
 }
 
-// MarkNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
-// can be out of date too.
+// SetHeadersIfNotFound sets the freshness headers if err is a "not found" error, because a record's absence can be out of date
+// too. It returns err.
 func (at AsOf) MarkNotFound(c *echo.Context, err error) error {
 	re, isResolution := errors.AsType[*resolutionError](err)
 	didNotFound := isResolution && re.code == wire.DIDNotFound
@@ -85,7 +85,8 @@ var stalenessValues = func() (values [64][]string) {
 
 var valueUnknown = []string{wire.StalenessUnknown}
 
-// StalenessValue returns age in whole seconds, rounded up.
+// StalenessValue returns the Dcann-Staleness header value: age in seconds, rounded up, or wire.StalenessUnknown if known is
+// false.
 func StalenessValue(age time.Duration, known bool) []string {
 	if !known {
 		return valueUnknown

@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// unchanging is just enough of a Source to validate a cached response.
+// unchanging is a stub Source for which every cached response is current.
 type unchanging struct{ Source }
 
 func (unchanging) Current(*view.Stamp, *view.Proof) bool { return true }
 
-// BenchmarkRender measures how long it takes to render an answer, and to find it in the cache, without HTTP.
+// BenchmarkRender measures rendering a response and looking it up in the cache, without HTTP.
 func BenchmarkRender(b *testing.B) {
 	r := rand.New(rand.NewPCG(1, 2))
 	v := randomView(r)

@@ -22,8 +22,9 @@ import (
 // This file reads request bodies, with limits on their media type, size and speed. The bytes of a body are reserved in the
 // memory budget, which limits what all requests in flight may hold together. A limit.Reservation is one request's reservation.
 
-// ExpectType refuses a body with 415 if its media type is not one of expected, or if it has a content coding. Browsers let
-// any web page send text/plain and forms without a preflight request, so such a body must never cause a write.
+// CheckContentType returns a 415 error if the request body's media type is not one of expected, or if the body has a content
+// coding. Browsers let any web page send text/plain and forms without a preflight request, so such a body must never cause a
+// write.
 func ExpectType(r *http.Request, expected ...string) error {
 	got := r.Header.Get("Content-Type")
 	if !slices.ContainsFunc(expected, func(want string) bool { return wire.IsMediaType(got, want) }) {
@@ -52,13 +53,13 @@ type timedBody struct {
 	body        io.Reader
 	control     *http.ResponseController
 	maxSilence  time.Duration
-	silenceLeft time.Duration      // what is left of maxSilence
+	silenceLeft time.Duration      // remaining allowance, at most maxSilence
 	timeout     time.Duration      // for the whole body
-	timeLeft    time.Duration      // what is left of timeout
-	memory      *limit.Reservation // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
+	timeLeft    time.Duration      // remaining part of timeout
+	memory      *limit.Reservation // optional; reserves each byte twice, for the buffer and the parsed form
 }
 
-// TimedBody returns the body of a request, for a handler that reads it in parts. A read fails if the sender is too slow.
+// TimedBody returns the request body for a handler that streams it. A read fails if the sender is too slow.
 func (s *Resources) TimedBody(c *echo.Context) io.Reader { return newTimedBody(c, &s.config) }
 
 func newTimedBody(c *echo.Context, config *Config) *timedBody {
@@ -99,11 +100,11 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// ReadBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest, because 413 takes precedence
-// over errors in the content. memory grows with the bytes received. It may be nil for a body that fits into
-// RequestBytes, the amount that every request reserves anyway.
+// ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading the rest, because 413 takes precedence
+// over errors in the content. The reservation memory grows as bytes arrive. It may be nil if the body fits in RequestBytes, which
+// every request reserves anyway.
 //
-// The error's kind is TooLarge or Invalid, or that of the memory budget.
+// The error's kind is TooLarge or Invalid, unless the memory budget is exhausted.
 func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(maxBytes) {
@@ -113,7 +114,7 @@ func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reserv
 
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
-		const maxPreallocated = 4 << 10 // the announced bytes may never come
+		const maxPreallocated = 4 << 10 // Content-Length may be a lie
 		buf.Grow(min(int(r.ContentLength), maxPreallocated) + bytes.MinRead)
 	}
 	body := newTimedBody(c, &s.config)
@@ -135,7 +136,7 @@ func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reserv
 	return buf.Bytes(), nil
 }
 
-// BodyReadError returns the error for a body that could not be read to its end.
+// BodyReadError converts an error from reading a request body into the error to send to the client.
 func BodyReadError(err error) error {
 	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
 		return err

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestSteadyUploadMayOutlastTimeouts checks that a body may take longer than an answer, in both versions of HTTP. It
-// may even take longer than wire.BodyTimeout if the node is what is slow.
+// A steady upload may take longer than wire.AnswerTimeout, over both HTTP/1 and HTTP/2. It may even exceed wire.BodyTimeout if
+// the node is the slow side.
 func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	t.Parallel()
 
@@ -28,7 +28,7 @@ func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	const piece, pieces = 16 << 10, 20
 	for _, c := range []struct {
 		what         string
-		sender, node time.Duration // how long each pauses between two pieces
+		sender, node time.Duration // how long each side pauses between pieces
 	}{
 		{"a steady sender", 2 * wire.AnswerTimeout / pieces, 0},
 		{"a slow node", 0, 2 * wire.BodyTimeout / pieces},
@@ -67,8 +67,7 @@ func sendPieces(size, count int, pause time.Duration) io.Reader {
 	return body
 }
 
-// readPieces returns a handler that reads a body to its end, with a pause after each piece of size bytes. It
-// answers 408 if it cannot.
+// readPieces returns a handler that reads the whole body, pausing after every size bytes. It responds with 408 if a read fails.
 func readPieces(size int, pause time.Duration) http.HandlerFunc {
 	config := Config{}.withDefaults()
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -88,8 +87,8 @@ func readPieces(size int, pause time.Duration) http.HandlerFunc {
 	}
 }
 
-// serveInMemory returns a client of handler. The server has the time-outs of a node. Both use the clock of the
-// test's synctest bubble.
+// serveInMemory serves handler in memory, with a node's timeouts, and returns a client for it. Both use the synctest bubble's
+// clock.
 func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(version == 1)

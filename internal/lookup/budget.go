@@ -12,10 +12,10 @@ import (
 const (
 	DefaultMemoryBytes = 192 << 20
 	RequestBytes       = 64 << 10
-	AnnouncedBytes     = 8 << 10 // instead of RequestBytes, until the request's body has arrived
+	AnnouncedBytes     = 8 << 10 // reserved in place of RequestBytes until the body has arrived
 )
 
-// cost is what a request takes from its client's rate limit, and reserves in the memory budget.
+// cost is how much a request consumes of its client's rate limit, and how many bytes it reserves in the memory budget.
 type cost struct {
 	requests float64
 	bytes    int64

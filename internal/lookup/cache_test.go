@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/view"
 )
 
-// TestResponsesHaveContentLength checks that every answer has a Content-Length, from resolveHandlers.send or from
-// net/http, and no more headers than fit into a small map: see resolveHandlers.send.
+// Every response must have a Content-Length, set by resolveHandlers.send or by net/http. A short response must also have at most
+// eight headers, so that they fit in a small map.
 func TestResponsesHaveContentLength(t *testing.T) {
 	t.Parallel()
 	for _, vary := range [][]string{nil, valueVaryAccept} {
@@ -33,7 +33,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 			server := httptest.NewServer(e)
 			for _, method := range []string{http.MethodGet, http.MethodHead} {
 				if size == 0 && method == http.MethodHead {
-					continue // no answer of the server is empty
+					continue // the server never sends an empty body
 				}
 				req, err := http.NewRequestWithContext(t.Context(), method, server.URL, nil)
 				if err != nil {
@@ -60,7 +60,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 	}
 }
 
-// An idle answer leaves the memory although nobody asks for it again.
+// An idle response must be evicted in the background, without another request for it.
 func TestCacheFreesIdleAnswers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

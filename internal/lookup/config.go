@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Settings are a node's settings for its API. A resolver has those that limit requests. Their comments are the manual: see
-// "A new setting" in ARCHITECTURE.md.
+// Settings are a node's API settings. A resolver shares the settings that limit requests. The field comments become the
+// configuration reference: see "A new setting" in ARCHITECTURE.md.
 type Settings struct {
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. The node publishes it at / and
 	// /.well-known/dcann-registry, and dcann org create prints it. Give all nodes the same. Default: none.
@@ -41,7 +41,7 @@ type Settings struct {
 
 	// TrustedProxies lists the networks whose X-Forwarded-For header is trusted. Default: none. All clients of any
 	// other proxy share the limits of one address. For a proxy on this machine, give 127.0.0.1/32.
-	TrustedProxies []netip.Prefix `setting:"shared"` // no help: all servers share one flag
+	TrustedProxies []netip.Prefix `setting:"shared"` // no help tag: all servers share one flag
 }
 
 // Config is the configuration of a Server. The zero value of each field means its default.
@@ -54,30 +54,29 @@ type Config struct {
 	// Role returns the server's role, for /readyz. It may be nil.
 	Role func() string
 
-	// Endpoints returns the base URLs of another country, for status 421. Default: none are known.
+	// Endpoints returns the base URLs of another country's registry, for 421 responses. It may be nil.
 	Endpoints func(registry.Country) []string
 
 	// Version is the version of the software, for /.well-known/dcann-registry.
 	Version string `default:"dev"`
 
-	// CacheBytes limits the memory for rendered answers. Default 128 MiB; negative: no cache.
+	// CacheBytes limits the memory for cached responses. The default is 128 MiB, and a negative value disables the cache.
 	CacheBytes int64
 
 	// Clock is the server's source of time. Default: the machine's clock.
 	Clock interface{ Now() time.Time }
 
-	// MaxStreams is how many streams of events are served at a time. Default wire.MaxStreams.
+	// MaxStreams limits the number of concurrent event streams. Default wire.MaxStreams.
 	MaxStreams int
 
 	// MemoryBytes is how much memory the requests in flight may hold. Default 192 MiB.
 	MemoryBytes int64
 
-	// WriteTimeout is how long a client may take to read the next 64 KiB of a longer answer. Default
-	// wire.WriteTimeout.
+	// WriteTimeout is how long a client may take to read each 64 KiB of a long response. Default wire.WriteTimeout.
 	WriteTimeout time.Duration
 
-	// BodySilence is how long the sender of a body may be silent. BodyTimeout is how long the whole body may
-	// take. Default wire.BodySilence and wire.BodyTimeout.
+	// BodySilence is how long a client may stall while sending a request body. BodyTimeout is how long the whole body may take.
+	// Default wire.BodySilence and wire.BodyTimeout.
 	BodySilence, BodyTimeout time.Duration
 
 	// Metrics is the registry for this server's metrics. /metrics serves it. Default: a new one.

@@ -8,21 +8,21 @@ import (
 
 // This file lets other packages, such as the explorer, add routes to a Server.
 
-// Handle adds a route for GET and HEAD, with the limits and metrics of all routes. A path that ends in * matches by prefix.
-// An error of handle is sent as a problem document. Call Handle before the first request.
+// Handle adds a GET and HEAD route, with the same limits and metrics as other routes. A path that ends in * matches by prefix. If
+// handle returns an error, it is sent as a problem document. Call Handle before the first request.
 func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Request) error) {
 	s.customRoute(path, handle)
 }
 
-// HandleFiles is Handle for small files that are in memory anyway. A web page consists of many of them, so each counts
-// as a twentieth of a request.
+// HandleFiles is like Handle, but serves small in-memory files. A web page loads many of them, so each costs only a twentieth of
+// a request in the rate limit.
 func (s *Server) HandleFiles(path string, handle func(http.ResponseWriter, *http.Request) error) {
 	s.customRoute(path, handle).cost = fileCost
 }
 
 func (s *Server) customRoute(path string, handle func(http.ResponseWriter, *http.Request) error) *Route {
 	return s.Route([]string{http.MethodGet, http.MethodHead}, path, func(c *echo.Context) error {
-		c.Response().Header()["Cache-Control"] = ValueNoStore // unless handle sets another
+		c.Response().Header()["Cache-Control"] = ValueNoStore // handle may override this
 		return handle(c.Response(), c.Request())
 	})
 }

@@ -16,8 +16,8 @@ import (
 
 // This file dereferences DID URLs (W3C DID Resolution): it returns one key or service, or redirects to a service's URL.
 
-// dereference answers a DID URL that names a service or a fragment of the document. v is the record, and at has the headers
-// that say how fresh it is.
+// dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and at holds its
+// freshness headers.
 func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.Record, at AsOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
@@ -77,7 +77,7 @@ func appendPart(dst []byte, v *view.Record, context, onlyService, fragment strin
 	return nil
 }
 
-// redirect answers 303 with the URL at a service that the DID URL names.
+// redirect sends a 303 to location, the service URL that the DID URL selects.
 func redirect(c *echo.Context, location string, at AsOf) {
 	h := c.Response().Header()
 	SetCommonHeaders(h)

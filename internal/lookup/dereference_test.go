@@ -8,7 +8,8 @@ import (
 
 const endpoint = "https://vault.example/s/8f3c/"
 
-// locate resolves a relative reference against a service's endpoint. "" means that it must refuse the reference.
+// locate resolves a relative reference against a service's endpoint. An empty expected value means that the reference must be
+// rejected.
 func TestLocate(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{
@@ -66,7 +67,7 @@ func TestLocate(t *testing.T) {
 		"..;/x":                       "",
 		"..;a=b/x":                    "",
 		"%2e%2e%3b/x":                 "",
-		"%2e%2e%230":                  "", // a fragment for a server that decodes first
+		"%2e%2e%230":                  "", // becomes a fragment on a server that decodes first
 		"%2e%2e%3fq":                  "",
 		"%2e%2e%20/x":                 "",
 		"%c0%ae%c0%ae/x":              "", // an overlong dot
@@ -107,8 +108,8 @@ func TestLocate(t *testing.T) {
 	}
 }
 
-// A reference that was encoded hundreds of thousands of times costs no more than any other of the same
-// length. If it were decoded in rounds, this test would take minutes.
+// Decoding must take linear time, even for input that was percent-encoded hundreds of thousands of times. If it ran in rounds,
+// this test would take minutes.
 func TestDecodeFully(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
@@ -124,8 +125,8 @@ func TestDecodeFully(t *testing.T) {
 	}
 }
 
-// FuzzLocate checks that the result of every reference is below the endpoint. It must be so for a server that
-// decodes once more, resolves dots, or treats backslashes as slashes.
+// FuzzLocate checks that every accepted reference resolves to a URL below the endpoint, even on a server that decodes it again,
+// resolves dot segments, or treats backslashes as slashes.
 func FuzzLocate(f *testing.F) {
 	for _, s := range []string{"a", "../x", "%2e%2e/x", "//h", "https://h/", `..\`, "%252e%252e%252f", "?q#f", "..;/", "%2e%2e%23"} {
 		f.Add(s, "")
@@ -149,7 +150,7 @@ func FuzzLocate(f *testing.F) {
 		for range 20 {
 			u, err := url.Parse(strings.ReplaceAll(path, `\`, "/"))
 			if err != nil {
-				break // after so much decoding, the text is no URL
+				break // the decoded text is not a valid URL
 			}
 			if clean := u.JoinPath("."); u.Host != "vault.example" || !strings.HasPrefix(strings.TrimSuffix(clean.Path, "/")+"/", "/s/8f3c/") {
 				t.Fatalf("%q leads to %q, which some read as %s", ref, got, clean)
@@ -163,7 +164,8 @@ func FuzzLocate(f *testing.F) {
 	})
 }
 
-// FuzzParseResolution checks that the parser never panics, and that what it accepts is what was asked for.
+// FuzzParseResolution checks that the parser never panics, and that an accepted request has the DID from the input and at most
+// one version option.
 func FuzzParseResolution(f *testing.F) {
 	for _, s := range []string{
 		"",

@@ -6,32 +6,33 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file adds the result of W3C DID Resolution to a problem document. The specification has no code for an outage or a
-// rate limit, so those are sent as problems. But it requires an error in the metadata of each unsuccessful resolution. Without
-// one, a stock client takes the response for a document without keys.
+// This file adds a W3C DID Resolution result to a problem document. The specification has no error code for an outage or a rate
+// limit, so those are sent as problem documents. But it requires an error in the metadata of every failed resolution. Without
+// that error, a standard client would mistake the response for a DID document without keys.
 
-// DIDProblem is a problem document with the members of the results that are not nil.
+// DIDProblem is a problem document that also has the members of a resolution or dereferencing result, whichever is not nil.
 type DIDProblem struct {
 	wire.Problem
 	*wire.Resolution
 	*wire.Dereferencing
 }
 
-// ResolutionProblem returns the result of resolving a DID that has failed with p.
+// ResolutionProblem returns a failed DID Resolution result that describes the problem p.
 func ResolutionProblem(p wire.Problem) *wire.Resolution {
 	return &wire.Resolution{Metadata: problemMetadata(p)}
 }
 
-// DereferencingProblem returns the result of dereferencing a DID URL that has failed with p.
+// DereferencingProblem returns a failed DID URL dereferencing result that describes the problem p.
 func DereferencingProblem(p wire.Problem) *wire.Dereferencing {
 	return &wire.Dereferencing{Metadata: problemMetadata(p)}
 }
 
-// problemMetadata never says NOT_FOUND, which a client may cache as the absence of the record.
+// problemMetadata converts a problem to resolution metadata. It never uses the code NOT_FOUND, because a client could then cache
+// the record as nonexistent.
 func problemMetadata(p wire.Problem) wire.ResolutionMetadata {
 	code := wire.InternalError
 	switch p.Status {
-	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType: // the body of a POST
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType: // a bad POST body
 		code = wire.InvalidOptions
 	}
 	return wire.ResolutionMetadata{Error: &wire.ResolutionError{

@@ -36,15 +36,15 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 	return appendWithContext(dst, context, &d)
 }
 
-// WithoutStolen returns the keys of an organisation's view v, without those that a thief may hold. A document must not list
-// these, not even in an earlier version. Libraries such as did-jwt accept any listed key, and a thief can name any version
-// in the issuer of his JWT.
+// WithoutStolenKeys returns the keys in an organisation's view v, except those that may be stolen. A DID document must not list
+// stolen keys, even in an earlier version: libraries such as did-jwt accept any listed key, and a thief can name any version in a
+// JWT's issuer.
 //
-// ring is the organisation's key history: all keys of its operations that were not undone. A key is kept if ring has it, and
-// does not mark it as stolen.
+// ring is the organisation's key history: the keys from all operations that were not undone. A key is kept if it is in ring and
+// is not flagged as stolen.
 //
-// ring is nil if the organisation never had a key of its own, or if a resolver has the record from a cache that an earlier
-// release wrote. Stolen keys cannot be told apart then. So all retired keys are dropped, and all keys of an undone version.
+// ring is nil if the organisation never had a key of its own, or if a resolver read the record from a cache that an earlier
+// release wrote. Stolen keys cannot be identified then, so all retired keys are dropped, as are all keys of an undone version.
 func WithoutStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
@@ -89,7 +89,7 @@ func appendDocumentMetadata(dst []byte, v *view.Record, now registry.Millis) []b
 }
 
 func documentMetadata(v *view.Record, now registry.Millis) wire.DocumentMetadata {
-	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased, and knows no times
+	if v.Head == "" { // a resolver has proof only of the erasure, without any timestamps
 		return wire.DocumentMetadata{Deactivated: true}
 	}
 
@@ -123,9 +123,9 @@ func documentMetadata(v *view.Record, now registry.Millis) wire.DocumentMetadata
 	return m
 }
 
-// accreditationIn returns nil, except for the newest version of an organisation that is not deactivated.
-// An earlier version gets none: it may list roles that were never accredited, and an issuer can name any version in a JWT.
-// Nor does a lookup by time: the organisation may have been suspended then.
+// accreditationIn returns the accreditation for a document's metadata. It is nil except for the newest version of an active
+// organisation. An earlier version may list roles that were never accredited, and a JWT's issuer can name any version. A lookup
+// by time also gets nil, because the organisation may have been suspended at that time.
 func accreditationIn(v *view.Record) *wire.Accreditation {
 	o := v.Organisation
 	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head || v.ByTime {
@@ -134,7 +134,8 @@ func accreditationIn(v *view.Record) *wire.Accreditation {
 	return &wire.Accreditation{Status: o.OrgStatus, Epoch: o.Epoch, Roles: o.Record.Roles}
 }
 
-// withheldStrands returns nil if each public strand is a service of the document.
+// withheldStrands returns the public strands that are omitted from the document's services, with the reasons, or nil if there are
+// none.
 func withheldStrands(v *view.Record) *wire.WithheldStrands {
 	if v.Status != registry.Active { // there is no document
 		return nil

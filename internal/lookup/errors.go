@@ -30,8 +30,8 @@ func Invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// httpError is an error that has an HTTP status but no registry.Kind, such as 405 or 415. If header is set, the response has
-// that header with value, to say what the server accepts.
+// httpError is an error with an HTTP status that no registry.Kind maps to, such as 405 or 415. If header is not empty, the
+// response sets that header to value, to tell the client what the server accepts.
 type httpError struct {
 	problem wire.Problem
 	header  string
@@ -43,12 +43,12 @@ func (e *httpError) Error() string { return e.problem.Detail }
 // Unwrap returns Invalid: the request is at fault, not this node.
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
-// NotServed returns the error 404 for a route that this server does not offer. detail says where to go instead.
+// RouteNotServed returns a 404 error for a route that this server does not offer. detail says where to go instead.
 func NotServed(detail string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, detail)}
 }
 
-// panicError is a recovered panic. Both fields are only for the log.
+// panicError is a recovered panic. Its fields are logged, but never sent to the client.
 type panicError struct {
 	value any
 	stack []byte
@@ -70,7 +70,7 @@ func recoverAsError(err *error) {
 // the panic.
 func NewPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
 
-// fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
+// fail is echo's error handler. It receives only echo's own errors, for requests that match no route.
 func (s *Server) fail(c *echo.Context, err error) {
 	rt := &Route{name: "none"}
 	if status := echo.StatusCode(err); status != 0 {
@@ -88,7 +88,6 @@ func (s *Server) fail(c *echo.Context, err error) {
 	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(ResponseOf(c).Status)).Inc()
 }
 
-// errorResponse is the response to an error.
 type errorResponse struct {
 	status      int
 	contentType string
@@ -99,8 +98,8 @@ type errorResponse struct {
 	retryStream []byte
 }
 
-// reply sends err as a problem document, or as an error of DID Resolution. A server error is logged with the
-// request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
+// reply sends err as a problem document, or as a DID Resolution error. A server error is logged with the request ID, which is
+// also sent to the client. A client error is only counted in the metrics, because its text may quote the client's input.
 func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	out := s.errorResponseFor(c, err)
 	switch out.status {
@@ -158,7 +157,6 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	_, _ = c.Response().Write(out.body)
 }
 
-// errorResponseFor renders err.
 func (s *Server) errorResponseFor(c *echo.Context, err error) errorResponse {
 	if re, ok := errors.AsType[*resolutionError](err); ok {
 		contentType, body, err := re.render()
@@ -176,7 +174,7 @@ func (s *Server) errorResponseFor(c *echo.Context, err error) errorResponse {
 	}
 
 	body, encErr := wire.Encode(problemBody(c, problem))
-	if encErr != nil { // the text is not UTF-8, which no message should quote
+	if encErr != nil { // fails only for invalid UTF-8, which no message should contain
 		body = []byte(`{"type":"about:blank","title":"Internal Server Error","status":500}`)
 	}
 	out := errorResponse{status: problem.Status, contentType: wire.TypeProblem, body: body, retryAfter: problem.RetryAfter}
@@ -203,14 +201,14 @@ func (s *Resources) problem(err error) wire.Problem {
 		p.Endpoints = s.config.Endpoints(p.Country)
 	}
 	if p.Status == http.StatusServiceUnavailable && p.RetryAfter == 0 {
-		p.RetryAfter = 1 // Unavailable always says when to ask again
+		p.RetryAfter = 1 // a 503 always carries Retry-After
 	}
 	return p
 }
 
-// logFailure logs a server error: always a 500, and a 502 or 503 only if LogUnanswered is set. Otherwise package requestlog
-// writes a line without the error's text. Either way, those lines are rate-limited, and a failed readiness probe is logged at most
-// once a minute.
+// logFailure logs a server error. A 500 is always logged, and a 502 or 503 only if LogUnanswered is set. Otherwise package
+// requestlog writes a line without the error's text. In both cases the 502 and 503 lines are rate-limited, and a failed readiness
+// probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
@@ -232,7 +230,7 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	}
 }
 
-// unansweredLevel returns the level for a line about a 502 or 503.
+// unansweredLevel returns the log level for a 502 or 503.
 func (s *Server) unansweredLevel(w http.ResponseWriter, err error) slog.Level {
 	if s.options.IsRoutine != nil && s.options.IsRoutine(err) {
 		return slog.LevelInfo
@@ -249,8 +247,8 @@ func failureAttrs(requestID string, err error) []any {
 	return args
 }
 
-// LineProblem returns the problem document for one line of a batch. An internal error is logged with the
-// request's ID, which the line gives, too. The log must never contain the identifier of a record.
+// BatchLineProblem returns the problem document for one failed line of a batch. An internal error is logged with the request ID,
+// which the problem document also carries. The server log must never contain a record's DID.
 func (s *Resources) LineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
@@ -260,10 +258,10 @@ func (s *Resources) LineProblem(requestID string, err error) wire.Problem {
 	return problem
 }
 
-// instance returns the URI of a request for a problem document.
+// instance returns the value of a problem document's "instance" member for a request ID.
 func instance(requestID string) string { return httpheader.RequestURN + requestID }
 
-// UnreadKey is set in an *echo.Context if the body was not read to its end.
+// BodyUnreadKey is the echo.Context key that a handler sets if it did not read the whole request body.
 const UnreadKey = "unread"
 
 // RequestID returns the ID of the request. It generates one at the first call, because most requests need none.

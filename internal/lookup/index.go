@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file serves the home page. It shows only what /readyz, the registry's description and the published checkpoint make
-// public. It asks no other server, so it also works on a node without a leader.
+// This file serves the home page. The page shows only what is already public in /readyz, the registry's description and the
+// published checkpoint. It queries no other server, so it also works on a node without a leader.
 
 // indexHTML has relative links, because a proxy may put the server under a path.
 //
@@ -30,13 +30,13 @@ func parseIndex(words template.FuncMap) *template.Template {
 // HomePage is the content of the home page.
 type HomePage struct {
 	Resolver  bool
-	Countries []registry.Country // a node has one, or none before its first policy
+	Countries []registry.Country // on a node: its own, or none before its first policy
 	Health    readiness.Report
 	Contact   string
 
-	Voters     Voters        // zero at a resolver
-	Checkpoint *Checkpoint   // nil at a resolver, and before a node's first checkpoint
-	Age        time.Duration // of Checkpoint
+	Voters     Voters        // zero on a resolver
+	Checkpoint *Checkpoint   // nil on a resolver, and before a node's first checkpoint
+	Age        time.Duration // age of Checkpoint
 }
 
 // Checkpoint is what the home page shows of a node's published checkpoint.
@@ -48,14 +48,14 @@ type Checkpoint struct {
 // Voters is a node's view of the voters in its cluster.
 type Voters struct {
 	Total      int
-	Lost       []string // the names of those that it cannot reach
-	Leaderless bool     // it has had no leader for longer than an election takes
+	Lost       []string // names of the voters that the node cannot reach
+	Leaderless bool     // the node has had no leader for longer than an election takes
 }
 
 // Reached returns the number of voters that the node reaches, including itself.
 func (v Voters) Reached() int { return v.Total - len(v.Lost) }
 
-// WritesStopped reports whether the node has nobody to commit a write.
+// WritesStopped reports whether the node lacks a leader or a quorum, and so cannot commit writes.
 func (v Voters) WritesStopped() bool {
 	return v.Total > 0 && (v.Leaderless || 2*v.Reached() <= v.Total)
 }
@@ -65,8 +65,8 @@ func (p HomePage) ExampleID() string {
 	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
 }
 
-// ServeHome registers the page at /. words are the explorer's template functions, so that all pages write countries, numbers
-// and times alike. describe returns the parts that differ between nodes and resolvers.
+// ServeHome registers the home page at /. words holds the explorer's template functions, so that all pages format countries,
+// numbers and times alike. describe returns the content that differs between nodes and resolvers.
 func (s *Server) ServeHome(words template.FuncMap, describe func(context.Context) HomePage) {
 	indexTemplate := parseIndex(words)
 	s.Route([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {

@@ -9,20 +9,22 @@ import (
 	"unicode/utf8"
 )
 
-// responseJSON replaces text that is not UTF-8. Our types cannot repeat a member, so it spares the search for duplicates.
+// responseJSON holds the encoder options for responses. They replace invalid UTF-8, and skip the check for duplicate member
+// names, which our types cannot produce.
 var responseJSON = json.JoinOptions(json.Deterministic(true), jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
 
-// AppendJSON encodes a body whose type cannot fail to encode.
+// AppendJSON appends the JSON encoding of body to dst. It panics if body cannot be encoded.
 func AppendJSON(dst []byte, body any) []byte {
 	out := bytes.NewBuffer(dst)
 	if err := json.MarshalWrite(out, body, responseJSON); err != nil {
-		panic(err) // a mistake in the type, which any test of its route shows
+		panic(err) // a bug in the type, which any test of the route would catch
 	}
 	return out.Bytes()
 }
 
-// appendWithContext is AppendJSON for an object with at least one member. It adds the JSON-LD context, unless that is empty.
-// The contexts are constants, and the encoder would spend a third of a document's time on parsing one again.
+// appendWithContext is like AppendJSON, but inserts the JSON-LD context as the first member, unless context is empty. object must
+// have at least one member. The context is copied verbatim, because the encoder would spend a third of a document's encoding time
+// parsing it.
 func appendWithContext(dst []byte, context string, object any) []byte {
 	if context == "" {
 		return AppendJSON(dst, object)
@@ -36,10 +38,10 @@ func appendWithContext(dst []byte, context string, object any) []byte {
 	return dst
 }
 
-// The other functions in this file write JSON without reflection. A batch renders a record for each line, which takes 0.4 µs
-// with them, and 3.5 µs with the encoder. The tests compare both outputs.
+// The remaining functions write JSON without reflection, because a batch renders a record for each line. A record takes 0.4 µs
+// this way, and 3.5 µs with the encoder. The tests compare both outputs.
 
-// AppendString writes s as a JSON string. Like the encoder of wire, it escapes only what must be escaped.
+// AppendString appends s as a JSON string. Like package wire's encoder, it escapes only what must be escaped.
 func AppendString[T ~string](dst []byte, s T) []byte {
 	for i := 0; i < len(s); i++ {
 		c := s[i]
@@ -88,8 +90,8 @@ func appendStrings[T ~string](dst []byte, list []T) []byte {
 	return append(dst, ']')
 }
 
-// oneLine replaces the line ends in signed JSON by spaces, because they would break the lines of a batch. That changes no
-// value, since a JSON string cannot contain an unescaped line end.
+// oneLine replaces line breaks in signed JSON with spaces, because they would split a batch's line. No value changes, since a
+// JSON string cannot contain an unescaped line break.
 func oneLine(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw

@@ -20,9 +20,9 @@ import (
 
 var valueJWKSet = []string{wire.TypeJWKSet}
 
-// jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517). These are a passport's keys
-// for signing grants, or an organisation's signing keys. The set leaves out retired keys, and keys that are only for
-// authentication, because a JOSE library accepts every key of a set.
+// jwks serves GET /v1/records/{did}/jwks. It returns the keys that may currently sign, as a JWK Set (RFC 7517): a passport's
+// grant-signing keys, or an organisation's signing keys. The set omits retired keys and authentication-only keys, because a JOSE
+// library accepts every key in a set.
 func (s *resolveHandlers) jwks(c *echo.Context) error {
 	q, fresh, err := ParseReadQuery(c.Request(), wire.ParamHint, wire.ParamAccredited)
 	if err != nil {
@@ -37,7 +37,7 @@ func (s *resolveHandlers) jwks(c *echo.Context) error {
 	if !known {
 		return Invalid("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
 	}
-	if fresh.Consistency == wire.Stale { // a node that is cut off may have missed a revocation
+	if fresh.Consistency == wire.Stale { // a partitioned node may have missed a revocation
 		fresh.Consistency = wire.Bounded
 	}
 	return s.serveRecord(c, q, fresh, as, func(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
@@ -51,8 +51,8 @@ var accreditedSets = map[registry.Role]representation{
 	registry.RoleAttestor:  asAttestorKeys,
 }
 
-// renderAccreditedSet is renderJWKSet for a client that trusts only an organisation that is active in a role. The set of any
-// other record is empty. A JOSE library ignores the header Dcann-Stale, so a stale answer becomes an error.
+// renderAccreditedSet is like renderJWKSet, but the set is empty unless v is an active organisation with the given role. A stale
+// proof is an error, because a JOSE library would ignore the Dcann-Stale header.
 func renderAccreditedSet(buffer []byte, v *view.Record, role registry.Role, now registry.Millis) (*rendered, error) {
 	if v.Proof != nil && v.Proof.Stale {
 		return nil, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
@@ -66,8 +66,9 @@ func renderAccreditedSet(buffer []byte, v *view.Record, role registry.Role, now 
 	return renderJWKSet(buffer, v, now)
 }
 
-// renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.
-// A suspended or revoked organisation has an empty set, because a JOSE library sees no status. Its record still lists the keys.
+// renderJWKSet renders a record's keys as a JWK Set. For a moved passport it returns an error and not an empty set, because the
+// passport has keys in its new country. A suspended or revoked organisation gets an empty set although its record still lists
+// keys, because a JOSE library cannot see the status.
 func renderJWKSet(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
 	if v.Status == registry.Moved {
 		return nil, movedAway(v)
@@ -106,10 +107,10 @@ type jwk struct {
 	Y         string `json:"y,omitzero"`
 }
 
-// jwkOf converts one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
+// jwkOf converts a key to a JWK. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
-// Some libraries use only a key that has alg. An Ed25519 key has none, since no value suits all. Our JWS headers have the alg Ed25519
-// (RFC 9864). The library jose then skips a key whose alg is EdDSA, while PyJWT skips a key whose alg is Ed25519.
+// Some libraries ignore a key without alg, but Ed25519 keys omit it because no value works everywhere. Our JWS headers use the
+// alg Ed25519 (RFC 9864), so the jose library would skip a key with the alg EdDSA, while PyJWT skips a key with the alg Ed25519.
 func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {

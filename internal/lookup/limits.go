@@ -16,7 +16,7 @@ type Limits struct {
 
 	Requests, Creations *limit.Rates   // nil: no limit
 	Scrapes             *limit.Rates   // for /metrics, which is more expensive than other reads
-	networks            []networkQuota // replace creations for their addresses; the first match counts
+	networks            []networkQuota // override Creations for their addresses; the first match wins
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
 	// batches of identifiers, and expensive responses (pages).
@@ -50,7 +50,7 @@ func newLimits(c Config, m *metrics) *Limits {
 	return l
 }
 
-// request counts a request as n requests, or refuses it. The error's kind is Quota.
+// request charges n requests to the client's rate limit. If the limit is exceeded, it returns an error of kind Quota.
 func (l *Limits) request(from limit.Source, n float64) error {
 	if wait := l.Requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
@@ -59,8 +59,8 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// Charge counts an accepted request as n more requests, for the work that it has caused. It gives back a negative amount,
-// because Give, unlike Take, never refuses.
+// Charge bills an accepted request as n additional requests, for the work that it caused. It uses a negative Refund, which unlike
+// Take always succeeds.
 func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Give(from, -float64(n), time.Now()) }
 
 // CountCreation counts one new record against the client's limit. The caller calls refund if no record was created after all.

@@ -22,10 +22,10 @@ type NetworkLimit struct {
 // String returns the limit as NETWORK=NUMBER.
 func (n NetworkLimit) String() string { return fmt.Sprintf("%s=%d", n.Network, n.PerHour) }
 
-// networkQuota counts the creations of one network.
+// networkQuota rate-limits record creation for one network.
 type networkQuota struct {
 	NetworkLimit
-	rates *limit.Rates // has only the bucket of wholeNetwork; nil: no limit
+	rates *limit.Rates // has a single bucket, keyed by wholeNetwork; nil means no limit
 }
 
 var wholeNetwork limit.Source
@@ -39,7 +39,8 @@ func newNetworkQuotas(limits []NetworkLimit) (all []networkQuota) {
 	return all
 }
 
-// hourlyRates allows n an hour, which may all come at once. It returns nil, no limit, unless n is positive.
+// hourlyRates returns a limiter that allows n per hour, with a burst of n. If n is not positive it returns nil, which means no
+// limit.
 func hourlyRates(n int) *limit.Rates {
 	if n <= 0 {
 		return nil
@@ -47,7 +48,7 @@ func hourlyRates(n int) *limit.Rates {
 	return limit.NewRates(float64(n)/time.Hour.Seconds(), float64(n))
 }
 
-// creation is Limits.CountCreation for a client in this network.
+// creation counts one new record against the network's quota. Its results are those of Limits.CountCreation.
 func (q networkQuota) creation() (refund func(), err error) {
 	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
@@ -56,7 +57,7 @@ func (q networkQuota) creation() (refund func(), err error) {
 	return func() { q.rates.Give(wholeNetwork, 1, time.Now()) }, nil
 }
 
-// Limited returns the clients that have less than a tenth of a rate limit left. Addresses are personal data: show them only to
+// LimitReport lists the clients that have less than a tenth of a rate limit left. Addresses are personal data: show them only to
 // the operator, and do not log them.
 func (s *Server) Limited() wire.LimitReport {
 	now := time.Now()
@@ -77,7 +78,7 @@ func networkNames(networks []netip.Prefix) (names []string) {
 		if network.IsValid() {
 			names = append(names, network.String())
 		} else {
-			names = append(names, "unknown") // a trusted proxy has sent an address that cannot be read
+			names = append(names, "unknown") // a trusted proxy sent an unparsable address
 		}
 	}
 	return names

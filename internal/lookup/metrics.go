@@ -4,7 +4,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are the metrics of a Server.
 type metrics struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
@@ -41,7 +40,7 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 	m.hits = m.cached.WithLabelValues("hit")
 	m.misses = m.cached.WithLabelValues("miss")
 	for _, rate := range []string{"requests", "creations", "scrapes"} {
-		m.limited.WithLabelValues(rate) // starts at 0, so that the first refusal shows as a rise
+		m.limited.WithLabelValues(rate) // export 0, so that the first rejection shows as an increase
 	}
 
 	reg.MustRegister(m.requests, m.seconds, m.cached, m.limited, m.ids)

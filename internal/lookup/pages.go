@@ -15,7 +15,7 @@ import (
 // PageStep is the number of entries in one step of a Page.
 const PageStep = 16
 
-// NoEntryLimit is the maxEntries of a page whose renderer decides by itself where to end, and does not call NextStep.
+// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextStep.
 const NoEntryLimit = 0
 
 // Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
@@ -24,7 +24,7 @@ const NoEntryLimit = 0
 type Page struct {
 	Body   []byte
 	Memory limit.Reservation
-	Left   int // how many more entries it may have
+	Left   int // how many more entries the page may hold
 
 	ContentType []string // nil: JSON
 
@@ -68,8 +68,8 @@ func (s *Resources) renderPage(ctx context.Context, p *Page, render func(context
 	return render(ctx, p)
 }
 
-// pauseAfterStep pauses if the machine is overloaded. Without pauses, a page can keep a processor busy for a tenth of a second.
-// The pauses of one page add up to at most maxPause, because other pages wait for the semaphore meanwhile.
+// pauseAfterStep pauses if the machine is overloaded. Without pauses, a page can keep a core busy for 100 ms. One page pauses for
+// at most maxPause in total, because it holds the semaphore that other pages are waiting for.
 func (p *Page) pauseAfterStep() {
 	delay := min(p.throttle.pauseFor(time.Since(p.began)), maxPause-p.paused)
 	p.throttle.pause(delay)
@@ -85,7 +85,8 @@ func (p *Page) NextStep() int {
 	return min(p.Left, PageStep)
 }
 
-// EndStep ends a step of n entries. The error is that of the memory budget, or that of ctx if the client has disconnected.
+// EndStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done because the
+// client has disconnected.
 func (p *Page) EndStep(ctx context.Context, n int) error {
 	p.Left -= n
 	p.pauseAfterStep()
@@ -102,10 +103,11 @@ func (p *Page) EndStep(ctx context.Context, n int) error {
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// CheckIn is EndStep for a page with NoEntryLimit: it pauses if necessary, notices a disconnect, and reserves memory.
+// Yield replaces EndStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect, and
+// reserves memory.
 func (p *Page) CheckIn(ctx context.Context) error { return p.EndStep(ctx, 0) }
 
-// Send writes the page.
+// Send writes the page as the response, with the freshness headers at.
 func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
 	if p.Memory.Size() > 0 { // EndStep has reserved the maximum; adjust that to the real size
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {

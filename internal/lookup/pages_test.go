@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// newPageLimiter returns just enough of a server to call renderPage, with one token.
+// newPageLimiter returns the minimal Resources that renderPage needs, with a single page token.
 func newPageLimiter() *Resources {
 	return &Resources{PageTokens: make(chan struct{}, 1), Limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
 
-// TestCancelledPageStopsWaitingForToken checks that nothing is rendered for a client that has gone.
+// Nothing must be rendered for a client that disconnects while it waits.
 func TestCancelledPageStopsWaitingForToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestCancelledPageStopsWaitingForToken(t *testing.T) {
 	})
 }
 
-// TestPageWaitsTenSecondsForToken checks that a page which gets no turn for 10 s is refused with 503.
+// A request that cannot acquire the page semaphore within 10 s fails with 503.
 func TestPageWaitsTenSecondsForToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -1,14 +1,14 @@
 package lookup
 
-// This file has the routes that end in .json. They give the content of the NDJSON routes as one JSON value, which is all
-// that a client generated from openapi.yaml can parse. They are routes of their own, and not a parameter or a media type,
-// because generators derive one result type from each route.
+// This file supports the routes that end in .json. They return the content of the NDJSON routes as a single JSON value, because a
+// client generated from openapi.yaml cannot parse NDJSON. They are separate routes, and not a parameter or a media type, because
+// generators derive one result type per route.
 
 import (
 	"bytes"
 )
 
-// Format is the form of an answer that has many items.
+// Format selects how a response with many items is encoded.
 type Format int
 
 const (
@@ -16,8 +16,7 @@ const (
 	AsPlainJSON
 )
 
-// LineWriter receives the answer to a batch as whole lines of NDJSON. Write may overwrite its argument. The methods are
-// those of Stream.
+// LineWriter receives a batch response as whole NDJSON lines. Write may modify its argument. See Stream for the methods.
 type LineWriter interface {
 	Write(lines []byte) error
 	WithoutDeadline(work func())
@@ -31,7 +30,6 @@ type arrayStream struct {
 	opened bool
 }
 
-// Write implements LineWriter.
 func (a *arrayStream) Write(lines []byte) error {
 	if len(lines) == 0 {
 		return nil
@@ -48,7 +46,7 @@ func (a *arrayStream) Write(lines []byte) error {
 	return a.Stream.Write(lines)
 }
 
-// End closes the array, and completes the answer.
+// End closes the array, and completes the response.
 func (a *arrayStream) End() error {
 	last := "]"
 	if !a.opened {
@@ -60,7 +58,7 @@ func (a *arrayStream) End() error {
 	return a.Stream.End()
 }
 
-// JoinLines turns whole lines of NDJSON, in place, into values that are separated by commas.
+// JoinLines converts whole NDJSON lines to comma-separated values, in place.
 func JoinLines(lines []byte) []byte {
 	lines = bytes.TrimSuffix(lines, []byte("\n"))
 	for rest := lines; ; {

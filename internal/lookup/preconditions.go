@@ -16,7 +16,7 @@ func evalPreconditions(r *http.Request, etag string) (notModified bool, err erro
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	exists := reads || etag != "" // a path that only accepts POST has no representation
 
-	const strongly, weakly = false, true // how ETags are compared
+	const strongly, weakly = false, true // ETag comparison modes
 	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, strongly)) {
 		if etag == "" {
 			return false, preconditionFailed("If-Match", "this resource has no ETag. Remove the header")
@@ -50,7 +50,7 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 			list = strings.TrimLeft(list, ", \t")
 			tag, weak := strings.CutPrefix(list, "W/")
 			if !strings.HasPrefix(tag, `"`) {
-				break // the end, or no entity tag
+				break // end of the list, or a malformed tag
 			}
 			// end is the length of the tag with both quotes, or 1 if the closing quote is missing.
 			end := strings.IndexByte(tag[1:], '"') + 2
@@ -68,7 +68,7 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 	return false
 }
 
-// CheckPreconditions is evalPreconditions for a response that has no ETag. It returns a 304 as an error too.
+// CheckPreconditions evaluates If-Match and If-None-Match for a response without an ETag. It returns both 412 and 304 as errors.
 func CheckPreconditions(r *http.Request) error {
 	notModified, err := evalPreconditions(r, "")
 	if notModified {

@@ -45,7 +45,7 @@ func decodeQuery(raw string) (url.Values, error) {
 	return q, nil
 }
 
-// ParseReadQuery is query for a read. It also accepts consistency and min_index, and returns them as freshness.
+// ParseReadQuery is like ParseQuery, but also accepts the parameters consistency and min_index, and returns them as a Freshness.
 func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, error) {
 	if r.URL.RawQuery == "" {
 		return nil, Freshness{Consistency: wire.Bounded}, nil
@@ -59,7 +59,7 @@ func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, 
 	return q, f, err
 }
 
-// ParseUint returns a parameter that is an integer from 0 to 2^63-1.
+// ParseUint parses a query parameter as an integer from 0 to 2^63-1.
 func ParseUint(q url.Values, name string) (uint64, error) {
 	n, err := strconv.ParseInt(q.Get(name), 10, 64)
 	if err != nil || n < 0 {
@@ -68,7 +68,7 @@ func ParseUint(q url.Values, name string) (uint64, error) {
 	return uint64(n), nil
 }
 
-// OptionalUint is ParseUint for a parameter that is 0 if it is not given.
+// OptionalUint is like ParseUint, but returns 0 if the parameter is absent.
 func OptionalUint(q url.Values, name string) (uint64, error) {
 	if !q.Has(name) {
 		return 0, nil
@@ -76,7 +76,7 @@ func OptionalUint(q url.Values, name string) (uint64, error) {
 	return ParseUint(q, name)
 }
 
-// ParseBool returns a parameter that is true or false, or def if it is not given.
+// ParseBool parses a query parameter as "true" or "false". It returns def if the parameter is absent.
 func ParseBool(q url.Values, name string, def bool) (bool, error) {
 	switch text := q.Get(name); {
 	case !q.Has(name):
@@ -100,7 +100,8 @@ func ParseLimit(q url.Values, def, maximum int) (int, error) {
 	return int(n), nil
 }
 
-// ParseBundleQuery returns the parameters that select the content of a proof bundle. It only validates the parameter hint.
+// ParseBundleQuery parses the query parameters that select a proof bundle's content. The "hint" parameter is validated, but not
+// returned.
 func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
 	if _, err := parseHint(q); err != nil {
 		return want, err
@@ -117,7 +118,7 @@ func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
 	return want, err
 }
 
-// parseHint returns the parameter hint, or "". The error's kind is Invalid.
+// parseHint returns the "hint" query parameter, or "" if it is absent. The error's kind is Invalid.
 func parseHint(q url.Values) (registry.Country, error) {
 	if !q.Has(wire.ParamHint) {
 		return "", nil

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// report returns what /readyz and the home page say.
+// report builds the readiness report for /readyz and the home page.
 func (s *Server) report(checks readiness.List) readiness.Report {
 	server := readiness.Server{Version: s.config.Version}
 	if s.config.Role != nil {
@@ -23,7 +23,7 @@ func (s *Server) report(checks readiness.List) readiness.Report {
 	return checks.Report(server)
 }
 
-// ready answers GET /readyz. A failure is a problem document like any other error, unless the request asks for the JSON form.
+// ready serves GET /readyz. It reports a failure as a problem document, unless the client has requested the JSON report.
 func (s *Server) ready(c *echo.Context) error {
 	checks := s.config.Checks()
 	if !readiness.Requested(c.Request()) {
@@ -39,12 +39,12 @@ func (s *Server) ready(c *echo.Context) error {
 	return nil
 }
 
-// registerReadiness registers /readyz.
 func (s *Server) registerReadiness() {
 	rt := s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, s.ready)
 	rt.unlimited = true
 
-	// HAProxy probes with OPTIONS by default. So that fails like a GET, unless it is a browser's preflight request.
+	// HAProxy probes with OPTIONS by default. So OPTIONS fails like GET when the server is not ready, except for a browser's
+	// preflight request.
 	preflight := s.preflight(wire.PathReady)
 	s.Echo.OPTIONS(wire.PathReady, func(c *echo.Context) error {
 		if c.Request().Header.Get("Origin") != "" {

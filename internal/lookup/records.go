@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// record answers GET /v1/records/{did}.
+// record serves GET /v1/records/{did}.
 func (s *resolveHandlers) record(c *echo.Context) error {
 	q, fresh, err := ParseReadQuery(c.Request(), wire.ParamHint)
 	if err != nil {
@@ -28,8 +28,8 @@ func renderRecord(buffer []byte, v *view.Record, now registry.Millis) (*rendered
 	return newRendered(http.StatusOK, ValueJSON, nil, body, v, now), nil
 }
 
-// serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
-// as the query q requires. It then sends the cached response, or else calls render.
+// serveRecord responds with the record named in the path, in the given representation. It first waits until the data meets the
+// requested freshness. It then sends the cached response, or calls render on a cache miss.
 func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Freshness, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)

@@ -13,7 +13,7 @@ import (
 // A passport's record has strands. A strand points to a part of the person's data, in a vault that a provider runs. The signed
 // record has only each strand's digest. The strand itself, with its salt, is called its disclosure (as in SD-JWT).
 
-// audience says who reads a rendered record.
+// audience is the intended reader of a rendered record.
 type audience int
 
 const (
@@ -21,8 +21,9 @@ const (
 	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
 )
 
-// showsFinalAt reports whether a change can still be undone, as far as v shows. A resolver's view loses FinalAt with the first
-// proof after that time. Its clock does not count, because the change may have been undone since an earlier proof.
+// showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
+// keeps showing it until it has a proof from after that time. The resolver's clock is not enough, because the change may have
+// been undone since its last proof.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
 }
@@ -32,7 +33,7 @@ func AppendRecord(dst []byte, v *view.Record, now registry.Millis) []byte {
 	return appendRecordFor(everybody, dst, v, now)
 }
 
-// AppendPrivateRecord is AppendRecord for the passport's owner.
+// AppendPrivateRecord is like AppendRecord, but includes the parts that only the passport's holder may see.
 func AppendPrivateRecord(dst []byte, v *view.Record, now registry.Millis) []byte {
 	return appendRecordFor(holder, dst, v, now)
 }
@@ -56,7 +57,7 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 	if showsFinalAt(v, now) {
 		dst = AppendTime(dst, "finalAt", v.FinalAt)
 	}
-	if v.Proof == nil { // only a node knows the position in its journal
+	if v.Proof == nil { // only a node knows the record's log position
 		dst = AppendUint(dst, "position", v.Position)
 	}
 
@@ -73,17 +74,17 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 		dst = appendOrgStatus(AppendName(dst, "organisation"), v.Organisation)
 	}
 	if len(v.AccreditedUses) > 0 {
-		uses, _ := json.Marshal(v.AccreditedUses) // they were read from JSON
+		uses, _ := json.Marshal(v.AccreditedUses) // cannot fail: decoded from JSON
 		dst = append(AppendName(dst, "accreditedUses"), uses...)
 	}
 	if v.Proof != nil && len(v.Proof.LastEndpoints) > 0 {
-		endpoints, _ := json.Marshal(v.Proof.LastEndpoints) // they were read from JSON
+		endpoints, _ := json.Marshal(v.Proof.LastEndpoints) // cannot fail: decoded from JSON
 		dst = append(AppendName(dst, "lastEndpoints"), endpoints...)
 	}
 	return closeProved(dst, "proof", v)
 }
 
-// closeProved closes a JSON object. If v is from a resolver, it first adds a summary of the proof (wire.Proof) as the member name.
+// closeProved closes a JSON object. If v is from a resolver, it first adds the proof summary (wire.Proof) under the given name.
 func closeProved(dst []byte, name string, v *view.Record) []byte {
 	if v.Proof != nil {
 		dst = append(AppendName(dst, name), v.Proof.JSON...)
@@ -97,7 +98,7 @@ func AppendTime(dst []byte, name string, at registry.Millis) []byte {
 	return append(wire.AppendTime(dst, at), '"')
 }
 
-// appendStrands writes the strands of a view. It does not reveal how many non-public strands the record has.
+// appendStrands writes the strands of a view. It does not reveal how many private strands the record has.
 func appendStrands(who audience, dst []byte, strands []view.Strand) []byte {
 	for i := range strands {
 		if i == 0 {
@@ -146,8 +147,8 @@ func appendStrand(who audience, dst []byte, v *view.Strand) []byte {
 	return append(dst, '}')
 }
 
-// appendEndpoints writes where a strand can be read: an array of URLs. They are ASCII and need no
-// escaping: see registry.Endpoint and registry.Strand.
+// appendEndpoints writes the array of URLs at which a strand can be read. The URLs are ASCII and need no escaping: see
+// registry.Endpoint and registry.Strand.
 func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
 	dst = append(dst, '[')
 	for i, e := range endpoints {

@@ -214,7 +214,7 @@ func metadataOf(v *view.Record) wire.DocumentMetadata {
 	return m
 }
 
-// TestRenderingEqualsEncoding compares the appending renderers with the encoder, byte for byte.
+// The hand-written renderers must produce exactly the same bytes as the JSON encoder.
 func TestRenderingEqualsEncoding(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
@@ -240,7 +240,7 @@ func TestRenderingEqualsEncoding(t *testing.T) {
 	}
 }
 
-// FuzzAppendString compares the escaping with two encoders.
+// FuzzAppendString checks AppendString's escaping against both of Go's JSON packages.
 func FuzzAppendString(f *testing.F) {
 	for _, s := range []string{"", "plain", `"`, `\`, "\x00\x1f\x7f", "é", "\u2028", "\xff", "😀"} {
 		f.Add(s)
@@ -263,8 +263,7 @@ func FuzzAppendString(f *testing.F) {
 	})
 }
 
-// TestSignedRecordStaysOnOneLine checks JSON that was signed with line ends, which would break the lines of a
-// batch.
+// Signed JSON may contain line breaks, which must not split a batch's NDJSON line.
 func TestSignedRecordStaysOnOneLine(t *testing.T) {
 	t.Parallel()
 	v := &view.Record{ID: testID, Kind: registry.Passport, Status: registry.Active, RecordJSON: []byte("{\r\n \"kind\":\n\"passport\"}")}
@@ -281,7 +280,8 @@ func TestSignedRecordStaysOnOneLine(t *testing.T) {
 	}
 }
 
-// ParseIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The table joins them with spaces.
+// ParseIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The expected values are the identifiers joined
+// with spaces.
 func TestParseIdentifiers(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -343,8 +343,8 @@ func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
 	}
 }
 
-// Without the keyring (the nil argument), WithoutStolen cannot tell retirement from theft. It then leaves out every
-// retired key, and all keys of an undone version.
+// Without the key history (the nil argument), WithoutStolenKeys cannot distinguish retired keys from stolen ones. It then drops
+// every retired key, and all keys of an undone version.
 func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{{ID: "old", Retired: new(int64)}, {ID: "new"}}

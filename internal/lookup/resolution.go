@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file answers W3C DID Resolution. Resolving turns a DID into its document. Dereferencing turns a DID URL into a part of
-// the document, such as one key, or into a redirect to a service.
+// This file serves W3C DID Resolution. Resolving turns a DID into its document. Dereferencing turns a DID URL into a part of the
+// document, such as one key, or into a redirect to a service.
 
 // representations holds the Content-Type of each representation, and two JSON-LD contexts: context is for a whole document,
 // and part for a key or a service that is sent alone.
@@ -39,8 +39,8 @@ type resolveHandlers struct {
 	cache   *cache // nil: nothing is cached
 }
 
-// identifier answers GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It
-// begins with the hot path: a plain DID whose answer is in the cache.
+// identifier serves GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It begins with the hot
+// path, a plain DID whose response is cached.
 func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
@@ -56,8 +56,8 @@ func (s *resolveHandlers) identifier(c *echo.Context) error {
 	return s.resolve(c, target, nil)
 }
 
-// postIdentifier answers POST /1.0/identifiers/{did}. It does what identifier does, with options from a JSON
-// body. The request may lack a Content-Type, as in the specification's examples.
+// postIdentifier serves POST /1.0/identifiers/{did}. It works like identifier, but also reads options from a JSON body. The
+// request may lack a Content-Type, as in the specification's examples.
 func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 	r := c.Request()
 	body, err := s.ReadBody(c, wire.MaxOptions, nil)
@@ -72,26 +72,26 @@ func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 	return s.resolve(c, identifierText(r), body)
 }
 
-// identifierMissing answers /1.0/identifiers, without a DID, with the specification's error INVALID_DID.
+// identifierMissing serves /1.0/identifiers without a DID. It responds with the specification's INVALID_DID error.
 func (s *resolveHandlers) identifierMissing(c *echo.Context) error { return s.resolve(c, "", nil) }
 
 // identifierText returns the rest of the path after the prefix, decoded once. It is a DID, or a whole DID URL
 // that was encoded to fit into a path.
 func identifierText(r *http.Request) string { return r.URL.Path[len(wire.PathIdentifiers):] }
 
-// resolve answers a DID or a DID URL. body holds options in addition to the ones in the query.
+// resolve parses and serves a request for a DID or DID URL. body holds options in addition to those in the query.
 func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) error {
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
-		// MarkNotFound adds the freshness headers to a "not found", and returns any error unchanged.
+		// A "not found" error gets the freshness headers too.
 		return s.records.AsOf().MarkNotFound(c, rerr)
 	}
 
 	if req.plainJSON {
 		labelAsJSON(ResponseOf(c))
 	}
-	if req.fresh.MinIndex.Number() > 0 { // it may come from the body
+	if req.fresh.MinIndex.Number() > 0 { // describeRequest misses a min_index in the body
 		requestlog.ExpectSlow(ResponseOf(c).ResponseWriter)
 	}
 
@@ -193,8 +193,9 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 	return newRenderedDocument(form.contentType, body, v, now)
 }
 
-// newRenderedDocument is newRendered for the document of v, or a part of it. On a node it adds the header Dcann-Incomplete, which
-// a resolver takes from its proof. The ETag covers that header, because a 304 cannot remove it from a client's cache.
+// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header,
+// which a resolver takes from its proof instead. The ETag covers that header, because a 304 cannot remove it from a client's
+// cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
 	if why := Incomplete(v); why != "" && v.Proof == nil {

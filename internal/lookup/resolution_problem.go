@@ -9,10 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// failedResolutionKey is the key in an *echo.Context for the *resolution whose handler has returned a problem.
+// failedResolutionKey is the echo.Context key for the parsed *resolution of a request that failed with a problem document.
 const failedResolutionKey = "failed resolution"
 
-// problemBody returns the body for a problem. For a request of DID Resolution, it also has the members of the failed result.
+// problemBody returns the response body for a problem. For a DID Resolution request, it adds the members of a failed resolution
+// or dereferencing result.
 func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	body := DIDProblem{Problem: p}
 	r := c.Request()
@@ -21,9 +22,9 @@ func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	}
 
 	req, isParsed := c.Get(failedResolutionKey).(*resolution)
-	if !isParsed { // as after a rate limit
+	if !isParsed { // the request was rejected before parsing, as by a rate limit
 		req = new(resolution)
-		_ = req.parse(identifierText(r), r.URL.RawQuery, nil, r.Header["Accept"]) // even an invalid request shows its function
+		_ = req.parse(identifierText(r), r.URL.RawQuery, nil, r.Header["Accept"]) // only needed for req.dereferences
 	}
 
 	if req.dereferences() {

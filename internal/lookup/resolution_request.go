@@ -14,7 +14,7 @@ import (
 
 // This file parses and validates a request for W3C DID Resolution: the DID or DID URL, its options, and the header Accept.
 
-// resolution is a valid request for DID Resolution. Its record may not exist.
+// resolution is a parsed DID Resolution request. The record that it names may not exist.
 type resolution struct {
 	id          registry.ID
 	as          representation // the media type of the response
@@ -25,15 +25,14 @@ type resolution struct {
 	fresh       Freshness        // the options consistency and min_index
 	hint        registry.Country // the country that a resolver should ask first
 
-	// Only for a DID URL that is more than a DID.
+	// These fields are set only for a DID URL, not for a bare DID.
 	path        string
 	service     string // the fragment of the service's id
 	relativeRef string
 	fragment    string
 }
 
-// partial reports whether the client asks for a part of the document, or for something at one of its
-// services, rather than for the document.
+// partial reports whether the request selects a fragment or a service, rather than the whole document.
 func (r *resolution) partial() bool { return r.service != "" || r.fragment != "" }
 
 // cacheable reports whether the response depends only on the identifier and the representation.
@@ -46,15 +45,15 @@ func (r *resolution) isBare() bool {
 	return r.as != asResolution && r.as != asDereferenced && !r.redirects()
 }
 
-// redirects reports whether the answer redirects to the URL of a service (303). A client that names a service gets the
-// redirect, unless it asks for one of the media types of a DID document.
+// redirects reports whether the response is a 303 redirect to a service's URL. That is the case if the request names a service,
+// unless it asks for a DID document media type.
 func (r *resolution) redirects() bool {
 	return r.service != "" && r.as != asDID && r.as != asDIDJSON && r.as != asDIDLD
 }
 
-// dereferences reports whether the request is for dereferencing a DID URL, and not for resolving a DID. The specification
-// gives these two functions different results and errors. If the client accepts the result type of one function, that decides.
-// Otherwise the form of the identifier does.
+// dereferences reports whether the request dereferences a DID URL, as opposed to resolving a DID. The specification defines
+// different results and errors for the two. If the negotiated media type is the result type of either, that decides. Otherwise
+// the identifier's form decides.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }
@@ -62,7 +61,7 @@ func (r *resolution) dereferences() bool {
 // isDIDURL reports whether the request names more than a bare DID.
 func (r *resolution) isDIDURL() bool { return r.partial() || r.path != "" || r.relativeRef != "" }
 
-// refusal adapts e to the function that the client has called: resolving or dereferencing.
+// refusal adjusts the format and code of e, depending on whether the request resolves or dereferences.
 func (r *resolution) refusal(e *resolutionError) *resolutionError {
 	e.dereferences = r.dereferences()
 	if e.dereferences && e.code == wire.InvalidDID {
@@ -76,7 +75,7 @@ type resolutionError struct {
 	code         wire.ResolutionCode
 	detail       string
 	dereferences bool  // render it as the result of dereferencing
-	cause        error // for the log
+	cause        error // logged, but not sent to the client
 }
 
 // Error returns the text for the log. The client gets only the detail (see render).
@@ -312,8 +311,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 	return nil
 }
 
-// parseAccept chooses the representation. The error means that the client accepts none. A request for a service never fails
-// here, because its Accept header describes what the client expects from that service.
+// parseAccept chooses the representation. It fails if the client accepts none. It never fails for a request that names a service,
+// because the Accept header then describes what the client expects from that service.
 func (r *resolution) parseAccept(accept []string) *resolutionError {
 	offers := []representation{asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced}
 	if r.isDIDURL() {
@@ -338,8 +337,9 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
-	// Many HTTP clients ask for application/json by default. They get the key or service that a fragment names, and otherwise
-	// what a client without a preference gets. This comes last, so that a type of the specification wins wherever it stands.
+	// Many HTTP clients send Accept: application/json by default. They get the key or service that a fragment names, or else the
+	// default representation. This check comes last, so that the specification's media types win wherever they appear in the
+	// header.
 	if _, ok := preferred(accept, wire.TypeJSON); ok {
 		r.as = offers[0]
 		if r.fragment != "" {

@@ -20,21 +20,22 @@ import (
 // POST /v1/resolve splits a batch into chunks. Several goroutines render the chunks, because each may wait for the disk, and
 // the handler writes them in order. Only a few finished chunks are buffered, so that a slow client costs little memory.
 const (
-	chunkSize  = 32       // identifiers
-	ChunkBytes = 64 << 10 // a chunk of this length is written before the rest of it is rendered
-	batchWidth = 16       // goroutines of one batch
+	chunkSize  = 32       // identifiers per chunk
+	ChunkBytes = 64 << 10 // a chunk's output is written once it reaches this size
+	batchWidth = 16       // goroutines per batch
 	chunkAhead = 4        // finished chunks that are buffered, in addition to those being rendered
-	firstAhead = 2        // chunks that are rendered before the client has read one: some clients never read
+	firstAhead = 2        // chunks rendered before the first write succeeds, as some clients never read
 )
 
-// chunk is a part of a batch. When done is closed, out has the rendered lines, and ids the identifiers that did not fit.
+// chunk is a part of a batch. Once done is closed, out holds the rendered lines, and ids holds the identifiers that did not fit
+// in ChunkBytes.
 type chunk struct {
 	ids  []string
 	out  *[]byte
 	done chan struct{}
 }
 
-// buffers holds buffers for answers that are written piece by piece.
+// buffers pools the buffers for streamed responses.
 var buffers = sync.Pool{New: func() any {
 	b := make([]byte, 0, 64<<10)
 	return &b
@@ -51,13 +52,13 @@ func PutBuffer(b *[]byte) {
 	}
 }
 
-// Batch is a request for many records, whose response has its headers already.
+// Batch is a request to look up many records. Its response headers are already set.
 type Batch struct {
 	Request *http.Request
 	IDs     []string           // as the client has sent them
 	Query   Query              // only Fresh and Hint are set
 	Out     LineWriter         // gets one line for each of IDs, in order
-	Memory  *limit.Reservation // of the request; a handler adds what it buffers
+	Memory  *limit.Reservation // the request's reservation; a handler adds what it buffers
 
 	// BypassCache makes AppendLine look up a record even if its rendering is cached.
 	BypassCache bool
@@ -69,13 +70,13 @@ type Batch struct {
 // BatchHandler looks up the records of a batch, and writes their lines. An error means that the response is incomplete.
 type BatchHandler func(*Batch) error
 
-// batchResolver answers for many identifiers in one request.
+// batchResolver serves batch lookups in one response format.
 type batchResolver struct {
 	*resolveHandlers
 	format Format
 }
 
-// resolveBatch answers POST /v1/resolve and POST /v1/resolve.json.
+// resolveBatch serves POST /v1/resolve and POST /v1/resolve.json.
 func (s batchResolver) resolveBatch(c *echo.Context) error {
 	r := c.Request()
 	if err := ExpectType(r, wire.TypeJSON); err != nil {
@@ -98,7 +99,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	}
 
 	from := s.Limits.Source(r)
-	if err := s.Limits.Resolves.Take(from, 1); err != nil { // before the body, which may arrive slowly
+	if err := s.Limits.Resolves.Take(from, 1); err != nil { // acquire before reading the body, which may arrive slowly
 		return err
 	}
 	defer s.Limits.Resolves.Give(from, 1)
@@ -144,9 +145,8 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	})
 }
 
-// ParseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
-// first tries a fast scan. A text with escapes, or one that is not a plain array of strings, goes to the
-// strict parser. The error's kind is Invalid or TooLarge.
+// ParseIdentifiers parses a JSON array of at most wire.MaxResolve strings. DIDs need no escapes, so it tries a fast scan first,
+// and falls back to the strict parser for anything else. The error's kind is Invalid or TooLarge.
 func ParseIdentifiers(body []byte) ([]string, error) {
 	ids, ok := scanStrings(string(body))
 	if !ok {
@@ -190,13 +190,13 @@ func scanStrings(text string) (list []string, ok bool) {
 	return list, true
 }
 
-// RenderInChunks is the BatchHandler for a Source that has its records on this machine. It returns when all its goroutines have
-// ended. A disconnected client is not an error.
+// RenderInChunks is the BatchHandler for a Source whose records are stored locally. It returns after all its goroutines have
+// exited. A client disconnect is not an error.
 func (b *Batch) RenderInChunks() error {
 	ids := b.IDs
 
-	// One goroutine cuts ids into chunks, and sends each chunk to two channels. From work, one of width goroutines takes it
-	// and renders it. From order, writeInOrder takes it, waits until it is rendered, and writes it.
+	// A producer goroutine splits ids into chunks, and sends each chunk to two channels. The workers receive from work, and
+	// render the chunk. writeInOrder receives from order, waits until the chunk is rendered, and writes it.
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
@@ -224,7 +224,7 @@ func (b *Batch) RenderInChunks() error {
 			case <-ctx.Done():
 				return
 			}
-			work <- next // one of the goroutines below always takes it
+			work <- next // a worker always receives it
 		}
 	})
 
@@ -273,24 +273,24 @@ func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits c
 			}
 		}
 	}
-	return ctx.Err() // the last chunks may be missing
+	return ctx.Err() // after a cancellation, the last chunks may be missing
 }
 
 // renderChunk renders the next lines of part, up to ChunkBytes.
 func (b *Batch) renderChunk(part *chunk) {
 	s := b.handlers
-	s.WorkerTokens <- struct{}{} // a semaphore for all batches, so that they leave processor time for other requests
+	s.WorkerTokens <- struct{}{} // shared by all batches, to leave CPU time for other requests
 	defer func() { <-s.WorkerTokens }()
 	defer s.Throttle.PauseAfter(time.Now())
-	var source Viewer = s.records // converted once, not for each line
+	var source Viewer = s.records // convert the interface once, not per line
 	for len(part.ids) > 0 && len(*part.out) < ChunkBytes {
 		*part.out = b.AppendLine(*part.out, part.ids[0], source)
 		part.ids = part.ids[1:]
 	}
 }
 
-// AppendLine looks did up in the cache or else at source, and writes its line (wire.ResolveLine). It is safe for concurrent use.
-// A panic becomes the error of the line: outside the handler's goroutine, it would end the process.
+// AppendLine looks up did in the cache or else in source, and appends the result as a wire.ResolveLine. It is safe for concurrent
+// use. It turns a panic into an error line, because a panic outside the handler's goroutine would crash the process.
 func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
 	s := b.handlers
 	start := len(dst)
@@ -345,7 +345,7 @@ func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
 	return append(AppendProblem(dst, problem), '}', '\n')
 }
 
-// maxEcho is how many bytes of an invalid identifier an answer repeats.
+// maxEcho is how many bytes of an invalid identifier are echoed in the response.
 const maxEcho = 128
 
 // AppendProblem writes a problem document.

@@ -16,9 +16,9 @@ type Resources struct {
 	Limits  *Limits
 	Closed  chan struct{} // closed by Server.Close, to end the streams
 
-	// Semaphores for work that keeps a processor busy: a goroutine sends to take a token, and receives to release it. They
-	// leave processor time for Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
-	WorkerTokens   chan struct{} // for rendering a chunk of a batch, or a short proof; large, as that may wait for the disk
+	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. They leave CPU time for
+	// Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
+	WorkerTokens   chan struct{} // for rendering a batch chunk or a short proof; many tokens, as that may block on disk
 	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
 	CompressTokens chan struct{} // for compressing a chunk of a response
 
@@ -49,7 +49,7 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 // Config returns the configuration, with its defaults.
 func (s *Resources) Config() Config { return s.config }
 
-// Refusals returns the counter of the requests that the named limit has refused.
+// RejectionCounter returns the metric that counts the requests rejected by the named limit.
 func (s *Resources) Refusals(limit string) prometheus.Counter {
 	return s.metrics.limited.WithLabelValues(limit)
 }
@@ -57,8 +57,9 @@ func (s *Resources) Refusals(limit string) prometheus.Counter {
 // ReportInUse registers a gauge for how much of the named budget is in use.
 func (s *Resources) ReportInUse(budget string, value func() float64) { s.metrics.inUse(budget, value) }
 
-// LongWorkTokens returns a semaphore for half of the processors, which leaves the others to short requests.
+// NewLongWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
 func LongWorkTokens() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
 
-// UsableProcessors returns how many goroutines can compute at once. GOMAXPROCS may be higher, so that waits for the disk overlap.
+// UsableProcessors returns how many goroutines can run in parallel. GOMAXPROCS may be set higher than the number of cores, so
+// that disk waits overlap.
 func UsableProcessors() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }

@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Route is one path with the methods that one handler answers.
+// Route is a registered handler, with its path, methods and limits.
 type Route struct {
 	name      string // the path's pattern, for metrics and log lines; it never holds an identifier
 	methods   []string
 	handle    echo.HandlerFunc
 	cost      cost
 	metrics   *routeMetrics
-	Vary      []string // the header Vary for errors, which must equal that of successful responses; nil: none
-	unlimited bool     // for monitoring: does not count towards the limits on requests and memory
+	Vary      []string // Vary header for error responses, matching that of successful ones; may be nil
+	unlimited bool     // exempt from the rate limit and the memory budget, for monitoring
 }
 
 // Route registers handle under path. It wraps the handler once, instead of using middleware, because echo rebuilds its
@@ -39,7 +39,7 @@ func (s *Server) Route(methods []string, path string, handle echo.HandlerFunc) *
 	return r
 }
 
-// wrap adds to a handler what every request needs: limits, error answers and metrics.
+// wrap adds the common request handling to a route's handler: limits, error responses and metrics.
 func (s *Server) wrap(rt *Route) echo.HandlerFunc {
 	return func(c *echo.Context) error {
 		start := time.Now()
@@ -61,15 +61,16 @@ func (s *Server) wrap(rt *Route) echo.HandlerFunc {
 	}
 }
 
-// ResponseOf returns echo's record of a response, which wraps the connection's writer. No handler of ours replaces it.
+// ResponseOf returns the *echo.Response that wraps the connection's writer. The type assertion is safe because none of our
+// handlers replaces the response.
 func ResponseOf(c *echo.Context) *echo.Response { return c.Response().(*echo.Response) }
 
-// describeRequest tells package requestlog what it cannot know.
+// describeRequest gives package requestlog the route's name, and tells it whether the request is expected to be slow.
 func describeRequest(c *echo.Context, rt *Route) {
 	w := ResponseOf(c).ResponseWriter
 	requestlog.SetRoute(w, rt.name)
 	if c.Request().Header[httpheader.RequestID] != nil {
-		requestlog.ID(w) // the response replaces an invalid ID
+		requestlog.ID(w) // replaces an invalid client ID in the response
 	}
 
 	query := c.Request().URL.RawQuery
@@ -121,8 +122,8 @@ func (s *Server) withBody(c *echo.Context, rt *Route, from limit.Source) error {
 	return rt.handle(c)
 }
 
-// preflight answers a CORS preflight request. Every origin may read. Every origin may also write, because only the signature
-// in the body authorises a write, and never a cookie.
+// preflight handles CORS preflight requests. Every origin may read. Every origin may also write, because a write is authorised
+// only by the signature in its body, and never by a cookie.
 func (s *Server) preflight(path string) echo.HandlerFunc {
 	return func(c *echo.Context) error {
 		var methods []string
@@ -140,7 +141,7 @@ func (s *Server) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Headers",
 			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID+", "+wire.HeaderKnownSize)
 		h.Set("Access-Control-Max-Age", "86400")
-		h["Cache-Control"] = ValueNoStore // browsers keep a preflight by the header above
+		h["Cache-Control"] = ValueNoStore // browsers cache preflights by Access-Control-Max-Age instead
 		return c.NoContent(http.StatusNoContent)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Server answers the HTTP requests of a node or of a resolver. It passes them to their handlers (route.go), and renders the
-// errors that these return (errors.go). A Server is safe for concurrent use, once its routes are registered.
+// Server serves the HTTP API of a node or a resolver. It dispatches requests to handlers (route.go), and renders the errors that
+// they return (errors.go). A Server is safe for concurrent use once its routes are registered.
 type Server struct {
 	*Resources
 	Echo *echo.Echo // add handlers with Route, which applies the limits
@@ -22,29 +22,31 @@ type Server struct {
 	handler      http.Handler // Echo, with request IDs
 	routes       []*Route
 	resolves     *resolveHandlers
-	unreadyLines *limit.Rates // of the log; monitors repeat a failed probe several times a second
+	unreadyLines *limit.Rates // limits "not ready" log lines, as monitors probe several times a second
 	closing      sync.Once
 }
 
-// Options has what differs between the Server of a node and that of a resolver, apart from the Source. A resolver sets none.
+// Options holds the Server options that only a node sets. A resolver uses the zero value.
 type Options struct {
-	// CacheIdleTime is how long a cached response is kept without a request. 0: as long as there is room.
+	// CacheIdleTime is how long a cached response is kept without being requested. If it is 0, responses are kept as long as
+	// there is room.
 	CacheIdleTime time.Duration
 
 	// Staleness returns the age of the server's data, for /readyz. It may be nil.
 	Staleness func() (age time.Duration, known bool)
 
-	// RetryStream returns an event stream to send with status 200 instead of a problem, or nil. It may be nil.
+	// RetryStream, if not nil, can replace a problem document with an event stream that is sent with status 200. It returns nil
+	// to keep the problem document.
 	RetryStream func(*http.Request, wire.Problem) []byte
 
 	// LogUnanswered makes the server log a 502 or 503 with its error. A resolver must not, because its errors name DIDs.
 	LogUnanswered bool
 
-	// IsRoutine reports whether such an error deserves no warning. It may be nil.
+	// IsRoutine reports whether a 502 or 503 error is expected, and so is logged at level Info. It may be nil.
 	IsRoutine func(error) bool
 }
 
-// NewServer returns a server with the routes of both nodes and resolvers. It opens no files and no ports.
+// NewServer returns a server with the routes that nodes and resolvers share. It opens no files and no ports.
 func NewServer(resources *Resources, from Source, options Options) (*Server, error) {
 	cache, err := newCache(resources.config.CacheBytes, options.CacheIdleTime)
 	if err != nil {
@@ -66,7 +68,7 @@ func NewServer(resources *Resources, from Source, options Options) (*Server, err
 // Handler returns the handler for all routes.
 func (s *Server) Handler() http.Handler { return s.handler }
 
-// Close ends the streams, so that a shutdown need not wait for them. The server goes on answering requests.
+// Close ends the event streams, so that a shutdown need not wait for them. The server keeps serving other requests.
 func (s *Server) Close() {
 	s.closing.Do(func() {
 		close(s.Closed)
@@ -74,8 +76,7 @@ func (s *Server) Close() {
 	})
 }
 
-// registerReads registers the routes of both nodes and resolvers. Every route with GET also has HEAD. A route's
-// field Vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
+// registerReads registers the routes that nodes and resolvers share. Every GET route also accepts HEAD.
 func (s *Server) registerReads() {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}

@@ -12,14 +12,14 @@ import (
 
 // This file finds and renders the services of a DID document.
 //
-// The services of a person's passport are its strands. A strand points to a part of her data, in a vault that a provider runs.
-// A strand is "withheld" if its URL must not be shown, for example because its provider is suspended.
+// A passport's services are its strands. A strand points to a part of the holder's data, in a vault that a provider runs. A
+// strand is "withheld" if its URL must not be shown, for example because its provider is suspended.
 
 // service is an entry in the services of a DID document: a strand of a passport, or an endpoint of a
 // provider.
 type service struct {
-	fragment string       // of its id
-	strand   *view.Strand // nil: an endpoint
+	fragment string       // the fragment of the service's id
+	strand   *view.Strand // nil for a provider's endpoint
 	endpoint registry.Endpoint
 }
 
@@ -54,14 +54,14 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 	return found, false
 }
 
-// A strand's provider may be registered in another country than the passport. If a resolver gets no proof from that country, it
-// withholds the strand, and cannot say whether the service exists. unprovedServices maps these reasons for withholding to the
-// kind of error that a request for the service gets. A registry node never has these reasons.
+// unprovedServices maps the reasons why a resolver lacks a proof for a strand to the error kind that a request for that service
+// gets. A strand's provider may be registered in another country than the passport. If a resolver gets no proof from that
+// country, it withholds the strand, and cannot tell whether the service exists. These reasons never occur on a node.
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
-// Incomplete returns why the document of v may lack a service, or "". A failure takes precedence over a provider that is only
-// abroad.
+// IncompleteReason returns the reason why v's DID document may be missing a service, or "" if it is complete. A failure to get a
+// proof takes precedence over a provider merely being in another country.
 func Incomplete(v *view.Record) (why registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""
@@ -111,7 +111,7 @@ func providerEndpoints(v *view.Record) []registry.Endpoint {
 	return o.Record.Endpoints
 }
 
-// url returns the URL of the service. If it has several endpoints, the first counts.
+// url returns the service's URL. If the service has several endpoints, it uses the first.
 func (e *service) url() string {
 	if e.strand != nil {
 		return e.strand.Strand.Endpoint(e.strand.Endpoints[0])
@@ -119,7 +119,7 @@ func (e *service) url() string {
 	return e.endpoint.URL
 }
 
-// inDocumentOf returns the service as the document of id lists it.
+// inDocumentOf returns the service's entry in the DID document of id.
 func (e *service) inDocumentOf(id registry.ID) wire.Service {
 	if e.strand == nil {
 		return wire.Service{ID: fragmentURL(id, e.fragment), Type: wire.ServiceProvider, Endpoint: wire.Endpoints{e.endpoint.URL},

@@ -9,33 +9,33 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Source is where the read handlers get records from. That of a node reads the local replica. That of a resolver fetches and
-// verifies them.
+// Source supplies records to the read handlers. A node's Source reads the local replica. A resolver's Source fetches and verifies
+// the records.
 type Source interface {
 	Viewer
 
 	// ReadBarrier waits until the source is fresh enough, and returns the freshness headers.
 	ReadBarrier(context.Context, Freshness) (AsOf, error)
 
-	// TryBarrier is ReadBarrier for a read with the default freshness. It returns false instead of waiting.
+	// TryBarrier is a non-blocking ReadBarrier with the default freshness. It returns false if the read would have to wait.
 	TryBarrier() (AsOf, bool)
 
 	// AsOf returns the freshness headers without any check.
 	AsOf() AsOf
 
-	// Now returns the time for which answers are rendered.
+	// Now returns the current time, for rendering responses.
 	Now() registry.Millis
 
-	// Current reports whether a cached response is still valid. It gets the Stamp and the Proof of the view that was rendered.
+	// Current reports whether a cached response is still valid, given the Stamp and Proof of the view that it was rendered from.
 	Current(*view.Stamp, *view.Proof) bool
 
 	// BatchHandler returns the handler for a batch with these query parameters. The error's kind is Invalid.
 	BatchHandler(url.Values) (BatchHandler, error)
 }
 
-// Viewer looks records up.
+// Viewer looks up records.
 type Viewer interface {
-	// View returns a record. The error has a kind of package registry.
+	// View returns the record that the query selects. Its errors have a registry.Kind.
 	View(*http.Request, Query) (*view.Record, error)
 }
 
@@ -45,18 +45,19 @@ type Query struct {
 	Version registry.OpID
 	Time    registry.Millis
 	Fresh   bool             // include every acknowledged write
-	Hint    registry.Country // only for a resolver: the country to ask first
+	Hint    registry.Country // the country that a resolver queries first; ignored by nodes
 
-	// Unmarked says that the response has keys, and that stock clients would not see that it is stale.
+	// HidesStaleness is set if the response contains keys, and a standard client could not see that it is stale. A resolver then
+	// rejects a record whose proof is too old.
 	Unmarked bool
 
-	// Bare says that the body of the response has no place to say that a provider's endpoint is stale.
+	// NoMetadata is set if the response body has no metadata in which to flag a provider's endpoint as stale.
 	Bare bool
 
-	// KeysOnly says that the response has no strands, so that it must not depend on their providers.
+	// KeysOnly is set if the response contains no strands, and so must not depend on their providers.
 	KeysOnly bool
 
-	// ForDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node
-	// may have to read an organisation's whole history.
+	// ForDocument is set if the view is for a DID document, which must not list stolen keys. To identify those, a node may have
+	// to read an organisation's whole history.
 	ForDocument bool
 }

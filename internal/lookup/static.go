@@ -21,7 +21,7 @@ const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 
 // static returns a handler that serves a fixed body.
 func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
-	// The body is not from a record. So it has an empty view, no header Vary, no time, and no freshness headers (AsOf).
+	// The body does not come from a record, so it gets an empty view, and no Vary header, expiry or freshness headers.
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(view.Record), 0)
 	return func(c *echo.Context) error {
 		SetCommonHeaders(c.Response().Header())

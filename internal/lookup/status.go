@@ -22,7 +22,7 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
-// live answers GET /livez. Any answer means that this process serves requests.
+// live serves GET /livez. Any response shows that the process is serving requests.
 func (s *Resources) live(c *echo.Context) error { return WriteText(c, "ok\n") }
 
 // NotReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
@@ -54,7 +54,7 @@ var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 	return answers, nil
 })
 
-// openAPI answers GET /openapi.yaml.
+// openAPI serves GET /openapi.yaml.
 func (s *resolveHandlers) openAPI(c *echo.Context) error {
 	answers, err := openAPIs()
 	if err != nil {
@@ -75,7 +75,7 @@ func WriteText(c *echo.Context, body string) error {
 	return c.String(http.StatusOK, body)
 }
 
-// serveMetrics answers GET /metrics in the format of Prometheus.
+// serveMetrics returns the handler for GET /metrics, in the Prometheus format.
 func (s *Resources) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
 	return func(c *echo.Context) error {

@@ -11,9 +11,9 @@ import (
 // ErrClientGone means that the client has disconnected, or has stopped reading.
 var ErrClientGone = errors.New("the client disconnected")
 
-// MinReadRate is the average rate, in bytes a second, at which a client must read a long response. There is a minimum because
-// the response stays in memory until it is read. The client gets one write timeout in addition, and time spent on compression
-// does not count.
+// MinReadRate is the lowest average rate, in bytes per second, at which a client may read a long response. The limit exists
+// because the response stays in memory until it is read. The client gets one extra write timeout of slack, and compression time
+// is not counted.
 const MinReadRate = 16 << 10
 
 // Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
@@ -31,7 +31,8 @@ func NewStream(c *echo.Context, timeout time.Duration) *Stream {
 	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
 }
 
-// The values of the header Vary for a response that may be compressed, and for one whose media type is negotiated too.
+// Vary header values. ValueVaryCoding is for a response that may be compressed, and ValueVaryAcceptAndCoding for one whose media
+// type is also negotiated.
 var (
 	ValueVaryCoding = []string{"Accept-Encoding"}
 	ValueVaryBoth   = []string{"Accept, Accept-Encoding"}
@@ -53,7 +54,7 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 		if length < MinCompressBytes {
 			return
 		}
-		delete(h, "Content-Length") // also for HEAD: only GET finds out the compressed length
+		delete(h, "Content-Length") // also for HEAD, where the compressed length is unknown
 		if r.Method != http.MethodHead {
 			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Source(r))
 		}
@@ -71,7 +72,7 @@ func (s *Stream) Committed() bool { return s.response.Committed }
 // Header returns the headers of the response.
 func (s *Stream) Header() http.Header { return s.response.Header() }
 
-// Write writes all of b, in pieces that a slow connection can carry within the time-out.
+// Write writes all of b, in pieces small enough for a slow connection to carry within the timeout.
 func (s *Stream) Write(b []byte) error {
 	const piece = 64 << 10
 	if s.begin != nil && len(b) > 0 {
@@ -96,11 +97,10 @@ func (s *Stream) Write(b []byte) error {
 	return nil
 }
 
-// send writes part, and returns how long the write took. The write may take up to timeLeft, but no longer than the timeout for
-// one piece.
+// send writes part, and returns how long the write took. The deadline is timeLeft or the per-piece timeout, whichever is shorter.
 //
-// A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and sends what the
-// compressor puts out.
+// A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and then sends the
+// compressor's output.
 func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
 		s.WithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
@@ -131,7 +131,7 @@ func (s *Stream) Flush() error {
 	return s.FlushConnection()
 }
 
-// End completes the answer and sends the rest of it.
+// End completes the response, and flushes any remaining data.
 func (s *Stream) End() error {
 	if _, err := s.send(nil, compressor.Close, s.timeout); err != nil {
 		return err

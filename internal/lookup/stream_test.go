@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// slowReader takes a while for each piece, like a connection whose buffers are full. Like a stream of HTTP/2,
-// it fails for good once a deadline has passed, even if nothing was being written.
+// slowReader is a ResponseWriter whose writes each take readTime, like a connection with full buffers. Like an HTTP/2 stream, it
+// fails permanently once a deadline has passed, even if nothing was being written.
 type slowReader struct {
 	*httptest.ResponseRecorder
 	readTime time.Duration
@@ -41,8 +41,8 @@ func (r *slowReader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// newBusyServer returns just enough of a server to compress responses and render batches. It pauses after each piece of
-// this work.
+// newBusyServer returns the minimal Resources for compressing responses and rendering batches. It sleeps for pause after each
+// step of that work.
 func newBusyServer(pause time.Duration) *Resources {
 	return &Resources{
 		config:         Config{WriteTimeout: wire.WriteTimeout, Clock: machineClock{}},
@@ -56,15 +56,15 @@ func newBusyServer(pause time.Duration) *Resources {
 	}
 }
 
-// TestSlowReaderIsCutOffBelowMinimumRate checks that a reader which takes each piece just in time cannot keep a long
-// answer in memory for many minutes. The time that the node takes to compress does not count against the reader.
+// A client that reads each piece just before its deadline must not keep a long response in memory for many minutes. The node's
+// compression time is not counted against the client.
 func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name      string
 		bytes     int
-		readTime  time.Duration // for a piece
-		nodePause time.Duration // of the node, after it compressed a piece; 0: the answer is not compressed
+		readTime  time.Duration // per piece
+		nodePause time.Duration // after compressing each piece; 0 means no compression
 		cut       bool
 	}{
 		// A piece has 64 KiB. 29 seconds is just within wire.WriteTimeout.
@@ -87,7 +87,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 				w := newBusyServer(test.nodePause).NewCompressedStream(echo.New().NewContext(r, reader))
 				defer w.Close()
 				text := make([]byte, test.bytes)
-				_, _ = rand.NewChaCha8([32]byte{}).Read(text) // each piece stays long when it is compressed
+				_, _ = rand.NewChaCha8([32]byte{}).Read(text) // random data does not compress
 				err := w.Write(text)
 				if err == nil {
 					err = w.End()
@@ -103,8 +103,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 	}
 }
 
-// TestBatchReaderIsNotCutOffWhileNodeIsBusy checks that the reader of a batch is not cut off while the node renders the
-// next lines.
+// The write deadline must not expire while the node is rendering the next lines of a batch.
 func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// Throttle slows bulk work down while the processors are overloaded, so that short requests and Raft get their time first.
-// Bulk work is the rendering of pages, events and batches of identifiers.
+// Throttle slows down bulk work while the CPU is overloaded, so that short requests and Raft get priority. Bulk work is the
+// rendering of pages, events and batch lookups.
 //
-// It measures the load as scheduling lag: how late a sleeping goroutine wakes up. After each piece of bulk work, the caller
-// pauses for
+// It measures load as scheduling lag: how late a sleeping goroutine wakes up. After each step of bulk work, the caller pauses for
 //
-//	duration of the piece × number of other bulk requests × lag / lagUnit
+//	duration of the step × number of other bulk requests × lag / lagUnit
 type Throttle struct {
 	InFlight func() int64 // the number of bulk requests in flight
 	lag      atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
@@ -24,7 +23,7 @@ const (
 	sampleInterval     = 10 * time.Millisecond
 	idleSampleInterval = 10 * sampleInterval // while there is no bulk work, so that an idle node wakes up less often
 	lagUnit            = time.Millisecond    // a smaller lag causes no pause
-	maxCompetitors     = 20                  // the most other requests that count
+	maxCompetitors     = 20                  // caps the number of other requests in the formula
 	maxPause           = time.Second
 )
 
@@ -47,7 +46,7 @@ func (s *Throttle) watch() {
 	}
 }
 
-// PauseAfter pauses after a piece of work that started at began. Without overload, it only yields the processor.
+// PauseAfter pauses after a step of work that started at began. If the CPU is not overloaded, it only calls runtime.Gosched.
 func (s *Throttle) PauseAfter(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
 
 // pause sleeps for delay, or until the server is closed.
@@ -62,7 +61,7 @@ func (s *Throttle) pause(delay time.Duration) {
 	}
 }
 
-// pauseFor returns how long to pause after a piece of work of this duration.
+// pauseFor returns how long to pause after a step of work that took the given time.
 func (s *Throttle) pauseFor(work time.Duration) time.Duration {
 	s.inUse.Store(true)
 	lagUnits := time.Duration(s.lag.Load()) / lagUnit

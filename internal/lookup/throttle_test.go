@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 )
 
-// After long work, a request pauses for: the work's duration × the number of other requests in flight (at most 20) × the
-// whole lagUnits of scheduler lag. The pause is at most maxPause.
+// The pause is the work's duration × the number of other requests in flight (at most 20) × the scheduler lag in whole lagUnits,
+// capped at maxPause.
 func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -36,8 +36,8 @@ func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	}
 }
 
-// TestThrottledPageKeepsItsToken checks that a page pauses before it gives up its token. Otherwise the next page
-// would begin at once, and the processors would stay as overloaded as before.
+// A page must hold its token while it pauses. Otherwise the next page would start at once, and the CPU would stay just as
+// overloaded.
 func TestThrottledPageKeepsItsToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -31,7 +31,8 @@ func throttleLimit(root fs.FS) (int64, error) {
 	return 0, nil
 }
 
-// lowestHigh walks from dir up to the mount. A group outside this process's cgroup namespace lies outside the mount, and is not read.
+// lowestHigh returns the lowest memory.high from dir up to the cgroup mount. A group outside this process's cgroup namespace is
+// not under the mount, and so is skipped.
 func lowestHigh(root fs.FS, dir string) (limit int64, err error) {
 	for ; strings.HasPrefix(dir, cgroupMount); dir = path.Dir(dir) {
 		file := path.Join(dir, "memory.high")

@@ -1,6 +1,6 @@
-// Package memory derives the Go runtime's memory limit from the limit of the process's cgroup, which a container runtime or
-// systemd's MemoryMax or MemoryHigh sets. The runtime does not read that limit. It lets the heap grow to twice its live size, and
-// the kernel then kills or throttles a process whose live data would have fitted.
+// Package memory derives the Go runtime's memory limit from the process's cgroup limit, which a container runtime or systemd's
+// MemoryMax or MemoryHigh sets. The Go runtime ignores the cgroup limit and lets the heap grow to twice its live size, so the
+// kernel may kill or throttle a process whose live data would have fitted.
 package memory
 
 import (
@@ -11,8 +11,8 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. That is the lower of the limits at
-// which the kernel kills and throttles. If only one of them can be read, it is returned beside the error.
+// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. It is the lower of the hard limit
+// and memory.high, above which the kernel throttles. If only one of the two can be read, it is returned along with the error.
 func CgroupLimit() (int64, error) {
 	kills, killErr := killLimit()
 	throttles, throttleErr := throttleLimit(os.DirFS("/"))

@@ -17,7 +17,7 @@ func PageCacheLimit() int64 {
 func pageCacheLimit(cgroupLimit int64, meminfo string) int64 {
 	var availableKiB int64
 	_, value, _ := strings.Cut(meminfo, "MemAvailable:")
-	_, _ = fmt.Sscan(value, &availableKiB) // it stays 0 without that line
+	_, _ = fmt.Sscan(value, &availableKiB) // stays 0 if MemAvailable is missing
 
 	// The heap is still small, so the page cache can use the runtime's share.
 	return lower(RuntimeLimit(cgroupLimit), availableKiB<<10)

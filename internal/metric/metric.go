@@ -1,4 +1,5 @@
-// Package metric shows Prometheus the numbers that a server keeps anyway. Each metric is declared where it gets its value.
+// Package metric exports values that a server already tracks as Prometheus metrics. Each metric is declared at the place where
+// its value is read.
 package metric
 
 import (
@@ -10,13 +11,12 @@ import (
 // Func is a prometheus.Collector that is called for each scrape.
 type Func func(Scrape)
 
-// Describe describes nothing, because that would call f while its server is still opening.
+// Describe sends no descriptors, because collecting them would call f while the server is still starting.
 func (f Func) Describe(chan<- *prometheus.Desc) {}
 
-// Collect calls f.
 func (f Func) Collect(to chan<- prometheus.Metric) { f(Scrape{to}) }
 
-// Scrape takes the samples of one scrape. The labels of a sample are pairs of a name and a value.
+// Scrape collects the samples of one scrape. Labels are passed as alternating names and values.
 type Scrape struct{ to chan<- prometheus.Metric }
 
 // Gauge adds a sample of a gauge.
@@ -29,7 +29,7 @@ func (s Scrape) Counter(name, help string, value uint64, labels ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.CounterValue, float64(value))
 }
 
-// Histogram adds a histogram. buckets has the number of observations up to each bound.
+// Histogram adds a histogram. buckets maps each upper bound to its cumulative count.
 func (s Scrape) Histogram(name, help string, count uint64, sum float64, buckets map[float64]uint64) {
 	s.to <- prometheus.MustNewConstHistogram(describe(name, help, nil), count, sum, buckets)
 }
@@ -42,7 +42,7 @@ func describe(name, help string, pairs []string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, nil, labels)
 }
 
-// OneIf returns the value of a gauge that is true or false.
+// OneIf converts a boolean to a gauge value: 1 if b is true, and otherwise 0.
 func OneIf(b bool) float64 {
 	if b {
 		return 1

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// This file tells a failure of DNS or of this machine's proxy from a failure of the server.
+// This file distinguishes DNS and proxy failures from failures of the remote server.
 
 // ProxyError is a failure of the proxy through which this machine connects.
 type ProxyError struct{ Err error }
@@ -20,20 +20,21 @@ type ProxyError struct{ Err error }
 func (e ProxyError) Error() string { return e.Err.Error() }
 func (e ProxyError) Unwrap() error { return e.Err }
 
-// errTunnel marks a failure that may lie beyond the proxy, such as a server that is down.
+// errTunnel marks a failure whose cause may be beyond the proxy, such as a server that is down.
 var errTunnel = cause.ProxyNoTunnel.Errorf("the proxy has not opened a tunnel")
 
 // ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
 var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
 
-// The results of Blame.
+// The errors that DNSOrProxyFailure returns.
 var (
 	errBlameTunnel = cause.ProxyFailed.Errorf("the connection through the proxy has failed")
 	errBlameProxy  = cause.ProxyFailed.Errorf("the proxy has failed")
 	errBlameDNS    = errors.New("DNS has failed")
 )
 
-// Blame says what has failed a request before it reached its server, as in "DNS has failed". Otherwise it returns nil.
+// DNSOrProxyFailure returns a short error, such as "DNS has failed", if err shows that DNS or the proxy kept a request from
+// reaching its server. Otherwise it returns nil.
 func Blame(err error) error {
 	if errors.Is(err, errTunnel) {
 		return errBlameTunnel
@@ -62,14 +63,16 @@ func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, respon
 	return ProxyError{cause.ProxyRefuses.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }
 
-// Awaiting says what a dial waits for, until done is called. Under Failover, a request that times out meanwhile wraps onTimeout.
+// Awaiting records what a dial is waiting for, until done is called. If a request under Failover times out in the meantime, its
+// error wraps onTimeout.
 func Awaiting(ctx context.Context, onTimeout error) (done func()) {
 	t := tripOf(ctx)
 	outer := t.awaiting.Swap(&onTimeout)
 	return func() { t.awaiting.Store(outer) }
 }
 
-// explain adds to a timeout what the trip was waiting for, unless that was the server.
+// explain wraps a timeout error to say whether the request was waiting for DNS or for the proxy. It returns other errors
+// unchanged.
 func (t *trip) explain(r *http.Request, err error) error {
 	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != nil {
 		return err

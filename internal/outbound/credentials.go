@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// hidden stands for the user as well as the password: many hosts take a token as the user.
+// credentialMask replaces the user name as well as the password, because many hosts accept a token as the user name.
 const hidden = "xxxxx@"
 
-// Shown returns a URL for a message, without its credentials. The URL may be malformed.
+// RedactURL masks the credentials in a URL, for use in a message. The URL may be malformed.
 func Shown(address string) string {
 	at := strings.LastIndex(address, "@")
 	if at < 0 {
@@ -31,7 +31,8 @@ var credentials = regexp.MustCompile(`(https?://)[^/\s",]*@`)
 // Redact removes the credentials from all http and https URLs in a text.
 func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+hidden) }
 
-// Strip is Redact for a text that programs read: its URLs stay usable, by those who need no credentials.
+// StripCredentials is like Redact, but removes the credentials instead of masking them. The URLs stay usable for programs that
+// need no credentials.
 func Strip(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
 
 // Authorize sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but

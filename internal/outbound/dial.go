@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// This file chooses among the addresses of a name. A net.Dialer tries them strictly in turn, so one machine that is switched
-// off uses up the time of every request. Here the attempts overlap, as in RFC 8305.
+// This file chooses among a host name's IP addresses. A net.Dialer tries them one after another, so a single machine that is
+// switched off would use up every request's timeout. Here the attempts overlap, as in RFC 8305.
 
 const (
-	attemptDelay = 250 * time.Millisecond  // how long an address may be silent before the next one is tried too
-	avoidedDelay = 1500 * time.Millisecond // the same if the next one has failed recently: it may connect fast, and fail again
+	attemptDelay = 250 * time.Millisecond  // how long to wait for one address before also dialling the next
+	avoidedDelay = 1500 * time.Millisecond // used if the next address failed recently, as it may connect and fail again
 )
 
-// Dial opens a connection. Only a TestMain replaces it, with a network in memory: real sockets stop virtual time.
+// Dial opens a connection. Only a TestMain replaces it, with an in-memory network, because real sockets block virtual time.
 var Dial = (*net.Dialer).DialContext
 
-// Lookup returns the addresses of a host as IP:PORT, the preferred one first. r may be nil. It is replaced together with Dial.
+// Lookup returns a host's addresses as IP:PORT, in order of preference. r may be nil. Tests replace it together with Dial.
 var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addresses []string, _ error) {
 	all, err := r.LookupIPAddr(ctx, host)
 	for _, ip := range all {
@@ -30,7 +30,7 @@ var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addr
 	return addresses, err
 }
 
-// Resolve is Lookup with a timeout, for a dial.
+// Resolve calls Lookup with a timeout, and reports a failure as a dial error.
 func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	done := Awaiting(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
@@ -45,7 +45,8 @@ func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string,
 	return addresses, nil
 }
 
-// Using returns the DialContext of a transport that connects with d. The dialer's timeout starts after the DNS lookup.
+// DialContextFor returns a function for http.Transport.DialContext that connects with d, racing the host's addresses. The
+// dialer's timeout starts after the DNS lookup.
 func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, port, err := net.SplitHostPort(address)
@@ -73,8 +74,8 @@ func isOneMachine(host string) bool {
 // DialFunc connects to one IP:PORT. It returns soon after ctx ends. The connection's RemoteAddr is that address.
 type DialFunc func(ctx context.Context, address string) (net.Conn, error)
 
-// DialAny returns the first connection that dial makes to one of the addresses. Under Failover, those that have failed recently
-// come last. If all fail, the error is that of the first that was tried.
+// DialAny races dial over the addresses, and returns the first connection. Under Failover, addresses that failed recently are
+// tried last. If all attempts fail, it returns the first attempt's error.
 func DialAny(ctx context.Context, addresses []string, dial DialFunc) (net.Conn, error) {
 	if len(addresses) == 0 {
 		return nil, errors.New("the host name has no address in DNS")
@@ -93,7 +94,7 @@ func DialAny(ctx context.Context, addresses []string, dial DialFunc) (net.Conn, 
 	return conn, err
 }
 
-// alternateFamilies returns IPv6 and IPv4 addresses by turns, so that a broken route for one family costs one delay.
+// alternateFamilies interleaves IPv6 and IPv4 addresses, so that a broken route for one family costs only one attemptDelay.
 func alternateFamilies(addresses []string) (ordered []string) {
 	var preferred, others []string
 	for _, address := range addresses {
@@ -113,7 +114,7 @@ func alternateFamilies(addresses []string) (ordered []string) {
 
 func isIPv6(address string) bool { return strings.HasPrefix(address, "[") }
 
-// race dials the first address. If that fails or stays silent, it also races the rest. All attempts have ended when it returns.
+// race dials the first address, and also races the rest if that attempt fails or stalls. All attempts have ended when it returns.
 func (dial DialFunc) race(ctx context.Context, addresses, avoided []string) (net.Conn, error) {
 	rest := addresses[1:]
 	if len(rest) == 0 {

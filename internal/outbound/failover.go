@@ -18,21 +18,22 @@ import (
 const (
 	avoidFor = time.Minute // how long after a failure new connections prefer the host's other addresses
 
-	// An overloaded server must not get new TLS handshakes for each 503. So an address that fails again causes a new pool only
-	// after this time.
+	// reconnectAfter is the minimum age of a pool before a repeated failure of the same address replaces it. Without it, an
+	// overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
-	// Strangers choose some of the hosts, so the memory has limits.
+	// Untrusted parties choose some of the hosts, so the failure history is bounded.
 	maxFailedHosts     = 256
 	maxFailedAddresses = 8
 )
 
-// Failover returns a transport that moves away from a failing address. An http.Transport keeps its connections after a 503, so
-// it would never try a name's other addresses, or see a new DNS answer.
+// Failover returns a transport that moves away from a failing address. A plain http.Transport keeps its connections after a 503,
+// so it would never try a host's other addresses, or notice a DNS change.
 //
-// After status 502, 503 or 504, a connection that gave no answer, or Reject, later requests to that host use a new connection pool.
-// An IP address leads to no other machine, so there only a missing answer counts: a NAT may have forgotten the connection.
-// Requests under way are not disturbed, and none is repeated. t must dial with Using or DialAny.
+// After a 502, 503 or 504, a request without a response, or a call to ReportWrongServer, later requests to that host use a new
+// connection pool. If the host is an IP address there is no other machine to try, so only a missing response replaces the pool: a
+// NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must dial with
+// DialContextFor or DialAny.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func Failover(t *http.Transport) http.RoundTripper {
@@ -48,7 +49,7 @@ type failover struct {
 	spares map[string]*pool // by URL.Host: see hedge.go
 }
 
-// pool is a set of connections. Its fields do not change.
+// pool is a connection pool, with the addresses that failed before it was created. Its fields are immutable.
 type pool struct {
 	transport *spreader
 	created   time.Time
@@ -63,7 +64,7 @@ func (p *pool) avoided() []string {
 	return p.failed
 }
 
-// trip is one round trip. It is in the request's context, where its dial and Reject find it.
+// trip is the state of one round trip. It is stored in the request's context, where the dialer and ReportWrongServer find it.
 type trip struct {
 	failover *failover
 	host     string
@@ -83,7 +84,7 @@ func (f *failover) newTrip(host string, p *pool) *trip {
 	return &trip{failover: f, host: host, pool: p, began: time.Now(), avoided: p.avoided()}
 }
 
-// tripOf returns an empty trip for a request that is not under Failover.
+// tripOf returns the trip in ctx, or an empty trip if the request is not under Failover.
 func tripOf(ctx context.Context) *trip {
 	if t, ok := ctx.Value(tripKey{}).(*trip); ok {
 		return t
@@ -115,13 +116,14 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// Succeeded reports whether a response looks like the success of an API call. A web page comes from some other server.
+// IsAPISuccess reports whether a response looks like a successful API response. An HTML page does not, because it must have come
+// from some other server.
 func Succeeded(answer *http.Response) bool {
 	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// Reject reports that a response has come from another server than the intended one, as from a name's former address. Under
+// ReportWrongServer records that a response came from an unintended server, such as one at a host name's former address. Under
 // Failover, later requests resolve the name again, and prefer its other addresses.
 func Reject(answer *http.Response) {
 	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
@@ -129,7 +131,7 @@ func Reject(answer *http.Response) {
 	}
 }
 
-// needsNewPool reports whether new connections may do better than the one that has given this result.
+// needsNewPool reports whether a round trip's result suggests that new connections would do better.
 func needsNewPool(r *http.Request, answer *http.Response, err error) bool {
 	if err != nil {
 		return timedOut(r) || !errors.Is(err, context.Canceled)
@@ -139,7 +141,8 @@ func needsNewPool(r *http.Request, answer *http.Response, err error) bool {
 	return unavailable && !isOneMachine(r.URL.Hostname())
 }
 
-// timedOut looks at the context, because HTTP/2 does not report the cause of a cancellation.
+// timedOut reports whether r's deadline has expired. It checks the context, because HTTP/2 does not report the cause of a
+// cancellation.
 func timedOut(r *http.Request) bool {
 	return errors.Is(context.Cause(r.Context()), context.DeadlineExceeded)
 }
@@ -181,11 +184,12 @@ func (f *failover) newPool(old *pool, addresses ...string) *pool {
 // install makes next the pool of a host, in place of old.
 func (f *failover) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
-		unused.transport.CloseIdleConnections() // the busy ones end with their idle timeout
+		unused.transport.CloseIdleConnections() // busy connections close later, at their idle timeout
 	}
 }
 
-// swap installs next, unless another request has replaced old already. It returns the pool that has made room, or nil.
+// swap makes next the host's pool, unless another request has already replaced old. It returns the pool that was displaced or
+// evicted, or nil.
 func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -195,7 +199,7 @@ func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 
 	unused = f.pools[host]
 	if unused == nil && len(f.pools) >= maxFailedHosts {
-		for other := range f.pools { // any one
+		for other := range f.pools { // evict an arbitrary host
 			unused = f.pools[other]
 			delete(f.pools, other)
 			break
@@ -208,7 +212,7 @@ func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 	return unused
 }
 
-// CloseIdleConnections is called by the method of http.Client with that name.
+// CloseIdleConnections lets http.Client.CloseIdleConnections reach every pool.
 func (f *failover) CloseIdleConnections() {
 	f.mu.Lock()
 	pools := slices.Collect(maps.Values(f.pools))

@@ -20,12 +20,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// replica is one address of the name example.com.
+// replica is a test server at one of the addresses of example.com.
 type replica struct {
 	*httptest.Server
 	unready     atomic.Bool
 	hangs       atomic.Bool
-	off         atomic.Bool // its machine does not answer
+	off         atomic.Bool // dials hang, as if the machine were switched off
 	connections atomic.Int64
 }
 
@@ -86,7 +86,7 @@ func withoutProxy(config *tls.Config) *http.Transport {
 	return t
 }
 
-// expectStatuses makes one request for each status. 0 stands for an error.
+// expectStatuses sends one request per status, and checks that it gets that status. 0 means that the request must fail.
 func expectStatuses(t *testing.T, c *http.Client, statuses ...int) {
 	t.Helper()
 	for i, want := range statuses {
@@ -150,7 +150,7 @@ func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 		all[1].off.Store(true)
 		expectStatuses(t, c, 200, 200)
 
-		// The only living address stays in use after it has failed once.
+		// The only reachable address must stay in use even after it has returned a 503.
 		all[2].unready.Store(true)
 		expectStatuses(t, c, 503)
 		all[2].unready.Store(false)
@@ -162,8 +162,8 @@ func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 	})
 }
 
-// The first address takes 5 s to connect, and the others refuse. DialAny tries those meanwhile, IPv6 and IPv4 in turn,
-// without giving up the first.
+// The first address takes 5 s to connect, and the others refuse. DialAny tries the others in the meantime, alternating IPv6 and
+// IPv4, without abandoning the first.
 func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tried []string
@@ -214,7 +214,7 @@ func TestReloadingUsesChangedRootCAs(t *testing.T) {
 		defer c.CloseIdleConnections()
 		expectStatuses(t, c, 200)
 
-		// With no trusted authority the request must fail, instead of reusing the open connection.
+		// With no trusted CA the request must fail, instead of reusing the open connection.
 		config = &tls.Config{RootCAs: x509.NewCertPool()}
 		expectStatuses(t, c, 0)
 

@@ -8,12 +8,13 @@ import (
 	"time"
 )
 
-// This file gives the hedges of a stalled request other connections. They use a spare pool, so the host's own connections stay
-// untouched while they work. The spare pool replaces them only if it gets a response and they get none.
+// This file sends the hedges of a stalled request over different connections. Hedges use a spare pool, so the host's regular
+// connections are left alone as long as they work. The spare pool replaces the regular one only if a hedge succeeds while no
+// request in the regular pool does.
 
 type hedgesKey struct{}
 
-// hedges has the earlier round trips of one request.
+// hedges records the round trips of one hedged request.
 type hedges struct {
 	mu    sync.Mutex
 	trips []*trip
@@ -25,7 +26,7 @@ func WithHedging(ctx context.Context) context.Context {
 	return context.WithValue(ctx, hedgesKey{}, new(hedges))
 }
 
-// begin chooses the pool of a request. original is nil unless the request is a hedge.
+// begin chooses a pool for r, and returns its trip. If r is a hedge, original is the first attempt's trip, and otherwise nil.
 func (f *failover) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
 	c, ok := r.Context().Value(hedgesKey{}).(*hedges)
@@ -46,7 +47,8 @@ func (f *failover) begin(r *http.Request) (t, original *trip) {
 	return t, original
 }
 
-// poolForHedge returns the host's pool if the request has not tried it, and otherwise a spare one that may work.
+// poolForHedge returns the host's current pool if no earlier attempt has used it. Otherwise it returns a spare pool, and creates
+// a new one if the existing spare is old or has stalled too.
 func (f *failover) poolForHedge(host string, earlier []*trip) *pool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

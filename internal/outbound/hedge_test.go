@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// reachedBy makes a request, and returns its response and the address that has sent it. The response is nil after an error.
+// reachedBy sends a request, and returns the response and the address that it came from. The response is nil after an error.
 func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Response, address string) {
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://example.com/", nil)
 	response, err := transport.RoundTrip(r)
@@ -70,7 +70,8 @@ func TestRejectedResponseLeadsToAnotherAddress(t *testing.T) {
 	})
 }
 
-// The system waits 5 s for its first DNS server, which is also the dialer's timeout for addresses that others have chosen.
+// The system resolver waits 5 s for a dead first DNS server. That equals the dial timeout for untrusted URLs, so DNS time must
+// not count against the dial.
 func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		startReplicas(t, true)

@@ -1,8 +1,8 @@
-// Package outbound is the one set-up of outgoing HTTP connections (docs/reference/servers.md): authorities, proxy, time-outs,
-// and the detection of silent peers. It also keeps the credentials of URLs out of messages.
+// Package outbound configures all outgoing HTTP connections (docs/reference/servers.md): trusted CAs, proxy, timeouts, and dead
+// peer detection. It also keeps URL credentials out of messages.
 //
-// A transport follows no redirect and repeats no request that was answered. Its callers decide on both, and give
-// each request a deadline. Package federation/fetch adds the guard for addresses that others have chosen.
+// Its transports do not follow redirects, and do not retry a request that got a response. Callers decide on both, and set a
+// deadline for each request. Package federation/fetch adds the guard for URLs that untrusted parties have chosen.
 package outbound
 
 import (
@@ -13,17 +13,18 @@ import (
 )
 
 const (
-	connectTimeout = 10 * time.Second // for TCP, and again for TLS
-	lookupTimeout  = 20 * time.Second // the system waits 5 s for each dead DNS server before it asks the next
+	connectTimeout = 10 * time.Second // applies separately to TCP and to TLS
+	lookupTimeout  = 20 * time.Second // the system resolver waits 5 s for each dead DNS server
 
-	// A firewall can forget a connection without closing it. HTTP/2 sends many requests over one connection,
-	// and keeps it after a request has timed out. So a silent one gets a ping, and is closed if that has no answer.
+	// A firewall can drop a connection without closing it. HTTP/2 sends many requests over one connection, and keeps it even
+	// after a request times out. So a connection is pinged after pingAfter without incoming data, and closed if the ping times
+	// out.
 	pingAfter   = 5 * time.Second
 	pingTimeout = 10 * time.Second
 )
 
-// New returns a transport for addresses that the user has chosen. It takes its proxy from HTTPS_PROXY, HTTP_PROXY
-// and NO_PROXY. If config is nil, it trusts the system's authorities.
+// New returns a transport for URLs that the user has configured. It takes its proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. If
+// config is nil, it trusts the system's CAs.
 func New(config *tls.Config) *http.Transport {
 	if config == nil {
 		config = new(tls.Config)
@@ -37,10 +38,10 @@ func New(config *tls.Config) *http.Transport {
 	}
 }
 
-// NewFailover is New with Failover, for a caller that changes no setting.
+// NewFailover returns Failover(New(config)), for callers that do not customise the transport.
 func NewFailover(config *tls.Config) http.RoundTripper { return Failover(New(config)) }
 
-// NewDialer returns the dialer of New. Its keep-alive probes find the silent peers of HTTP/1.1, which has no ping.
+// NewDialer returns the dialer that New uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no ping.
 func NewDialer() *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 4}}

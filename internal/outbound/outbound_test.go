@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// blackholeConn is a connection behind a firewall that drops what is sent, once it has lost its state.
+// blackholeConn discards writes while dropping is set, like a firewall that has lost its connection state.
 type blackholeConn struct {
 	net.Conn
 	dropping *atomic.Bool
@@ -75,7 +75,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	})
 }
 
-// Shown masks the user and password of one address, but leaves an @ in a path alone. Redact does so for the URLs in a text.
+// RedactURL masks the user and password in a URL, but leaves an @ in a path alone. Redact does the same for every URL in a text.
 func TestCredentialsAreNotShown(t *testing.T) {
 	t.Parallel()
 	tests := map[string]string{

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Reloading returns a transport that is built anew whenever config returns another pointer, as after a change of the file
-// with the authorities. No later request uses a connection that was verified with the old settings.
+// Reloading returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has changed.
+// Later requests never reuse a connection that was verified with the old settings.
 func Reloading(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
 	t := &reloading{config: config, build: build}
 	first := config()
@@ -36,7 +36,7 @@ func (t *reloading) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.current.Load().transport.RoundTrip(r)
 }
 
-// CloseIdleConnections is called by the method of http.Client with that name.
+// CloseIdleConnections lets http.Client.CloseIdleConnections reach the current transport.
 func (t *reloading) CloseIdleConnections() { CloseIdle(t.current.Load().transport) }
 
 // CloseIdle closes the idle connections of a transport, if it has any.

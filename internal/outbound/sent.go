@@ -6,8 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// TraceSending returns a context for one request. Once the request has failed, notSent reports whether it never got a connection,
-// so that the server cannot have acted on it. It is false if the transport reports nothing.
+// TraceSending returns a context for one request. After the request has failed, notSent reports whether it never got a
+// connection, in which case the server cannot have acted on it. notSent returns false if the transport does not support
+// httptrace.
 func TraceSending(ctx context.Context) (_ context.Context, notSent func() bool) {
 	var connecting, connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{

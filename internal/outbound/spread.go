@@ -12,40 +12,40 @@ import (
 	"time"
 )
 
-// This file spreads the requests to a distant host over several HTTP/2 connections. An http.Transport uses only one. But
-// on a line that loses packets, one TCP connection carries about 1.22 × MSS / (RTT × √loss), whatever the bandwidth: 83 KB/s
-// at 300 ms and 0.5%. And each lost packet holds up all answers on its connection for a round trip.
+// This file spreads the requests to a distant host over several HTTP/2 connections, whereas an http.Transport uses only one. On a
+// lossy link, one TCP connection carries only about 1.22 × MSS / (RTT × √loss), whatever the bandwidth: 83 KB/s at 300 ms and
+// 0.5% loss. Each lost packet also delays all responses on its connection by a round trip.
 //
-// A lane is one connection to a host. Each has its own http.Transport, which closes the connection when it is idle.
+// A lane is one connection to a host. Each lane has its own http.Transport, which closes the connection when it is idle.
 
 const (
-	maxLanes = 32 // of one pool; the manual tells operators to allow 256 connections for each client
+	maxLanes = 32 // per host and pool; the manual tells operators to allow 256 connections per client
 
-	// A request opens a new lane if each open lane has laneLoad, and all together have spreadLoad. A new connection costs two
-	// round trips, so the few requests of one lookup or one command stay together.
+	// A request opens a new lane only if every open lane's load is at least laneLoad, and the total load is at least spreadLoad.
+	// A new connection costs two round trips, so the few requests of one lookup or command share a lane.
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// So many lanes after the first carry no bulk request. So small requests keep the connections that they have opened there,
-	// and need no new handshake on a line that bulk requests have filled.
+	// smallLanes is the number of lanes after the first that are reserved for small requests. Small requests can thus keep their
+	// connections, and need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
-	// A lane counts as open for this long after its last request. That is less than the idle timeout of its connection.
+	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// One lane is enough for a host that has answered within nearby, and for HTTP/1.1, which has a connection for each
-	// request anyway. Such a finding holds for laneLife.
+	// A host that responds within nearby gets only one lane for the next laneLife. So does an HTTP/1.1 host, which has a
+	// connection for each request anyway.
 	nearby = 10 * time.Millisecond
 
-	maxIdleHosts = 256 // strangers choose some of the hosts
+	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
 )
 
-// Bulk describes a request with a large answer. Small answers then avoid its connection, where they would wait behind it.
+// Bulk describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
 type Bulk struct {
-	Weight int // its answer is as large as so many ordinary ones
+	Weight int // the response's size, as a multiple of an ordinary response
 
-	// Spread gives it a connection of its own. Otherwise it takes the first one: on a good line, a single connection that is
-	// kept busy reaches its full speed soonest.
+	// Spread gives the request its own connection. Otherwise it uses the host's first connection, because on a good link a single
+	// busy connection reaches full speed soonest.
 	Spread bool
 }
 
@@ -56,7 +56,7 @@ func WithBulk(ctx context.Context, b Bulk) context.Context {
 	return context.WithValue(ctx, bulkKey{}, b)
 }
 
-// bulkOf returns how a request counts. An ordinary one has the weight 1.
+// bulkOf returns the Bulk in a request's context. An ordinary request has weight 1.
 func bulkOf(r *http.Request) Bulk {
 	if b, ok := r.Context().Value(bulkKey{}).(Bulk); ok {
 		return b
@@ -67,7 +67,7 @@ func bulkOf(r *http.Request) Bulk {
 // spreader is a transport that sends each request over the least loaded lane.
 type spreader struct {
 	mu         sync.Mutex
-	transports []*http.Transport    // one for each lane, of all hosts; the later ones are clones of the first
+	transports []*http.Transport    // indexed by lane and shared by all hosts; clones of the first
 	hosts      map[string]*hostLoad // by URL.Host
 }
 
@@ -75,7 +75,7 @@ func newSpreader(t *http.Transport) *spreader {
 	return &spreader{transports: []*http.Transport{t}, hosts: map[string]*hostLoad{}}
 }
 
-// hostLoad has the weights of the requests to one host that are under way.
+// hostLoad tracks the total weight of the requests in flight to one host, by lane.
 type hostLoad struct {
 	lanes        [maxLanes]lane
 	total        int
@@ -87,7 +87,7 @@ type hostLoad struct {
 type lane struct {
 	load       int
 	lastUsed   time.Time
-	connecting bool // its first request has no answer yet
+	connecting bool // the lane's first request has no response yet
 }
 
 func (l *lane) isOpen(now time.Time) bool { return l.load > 0 || now.Sub(l.lastUsed) < laneLife }
@@ -146,7 +146,7 @@ func (s *spreader) acquire(to *url.URL, bulk Bulk, now time.Time) (*http.Transpo
 	return s.transports[number], host, chosen
 }
 
-// lastSuccess returns when the last successful response of a host began.
+// lastSuccess returns when the last successful response from a host arrived.
 func (s *spreader) lastSuccess(host string) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,8 +173,7 @@ func (h *hostLoad) add(to *lane, weight int, now time.Time) {
 	h.total += weight
 }
 
-// choose returns the number of the lane for a new request. Of lanes with equal load it takes the first, so that the last ones
-// fall idle.
+// choose returns the lane number for a new request. Among equally loaded lanes it picks the lowest, so that higher lanes go idle.
 func (h *hostLoad) choose(bulk Bulk, now time.Time) int {
 	second := 1
 	if bulk.Weight > 1 {
@@ -200,7 +199,8 @@ func (h *hostLoad) choose(bulk Bulk, now time.Time) int {
 	return best
 }
 
-// cost is the load of a lane. One that is still connecting counts as full, since net/http would dial once more for each request.
+// cost returns a lane's effective load. A lane that is still connecting is treated as full, since net/http would dial again for
+// each further request.
 func (l *lane) cost() int {
 	if l.connecting {
 		return l.load + spreadLoad
@@ -208,7 +208,7 @@ func (l *lane) cost() int {
 	return l.load
 }
 
-// CloseIdleConnections is called by the method of http.Client with that name.
+// CloseIdleConnections closes the idle connections of every lane.
 func (s *spreader) CloseIdleConnections() {
 	s.mu.Lock()
 	transports := slices.Clone(s.transports)
@@ -226,7 +226,7 @@ func (s *spreader) clone() *spreader {
 	return newSpreader(s.transports[0].Clone())
 }
 
-// releasingBody ends its request's share of the load when it is closed.
+// releasingBody removes its request's weight from the lane when it is closed.
 type releasingBody struct {
 	io.ReadCloser
 	release func()

@@ -17,7 +17,8 @@ import (
 
 const roundTrip = 300 * time.Millisecond
 
-// remoteHost is a server of HTTP/2 at an IP address. It tells each request over which connection it has come.
+// remoteHost is an HTTP/2 server at an IP address. Each response has a header that names the connection which carried the
+// request.
 type remoteHost struct {
 	*httptest.Server
 	t      *testing.T
@@ -26,12 +27,12 @@ type remoteHost struct {
 	mu     sync.Mutex
 	open   map[net.Conn]string
 	opened int
-	dead   string // the requests on this connection get no answer
+	dead   string // requests on this connection get no response
 }
 
 type connectionKey struct{}
 
-// startRemoteHost starts a host whose answers take this long.
+// startRemoteHost starts a host that delays each response by delay.
 func startRemoteHost(t *testing.T, delay time.Duration) *remoteHost {
 	h := &remoteHost{t: t, open: map[net.Conn]string{}}
 	server := &http.Server{ConnContext: h.accept, ConnState: h.track}
@@ -79,7 +80,7 @@ func (h *remoteHost) track(c net.Conn, state http.ConnState) {
 	}
 }
 
-// get returns the name of the connection, or "" if there was no answer.
+// get sends a request, and returns the name of the connection that carried it, or "" if it failed.
 func (h *remoteHost) get(ctx context.Context, path string) string {
 	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, h.URL+path, nil)
 	answer, err := h.client.Do(request)
@@ -90,7 +91,7 @@ func (h *remoteHost) get(ctx context.Context, path string) string {
 	return answer.Header.Get("Connection-Name")
 }
 
-// wantConnections sends n requests within a few milliseconds, and counts the connections that are open afterwards.
+// wantConnections sends n concurrent requests, and checks how many connections are open afterwards.
 func (h *remoteHost) wantConnections(n, want int) {
 	h.t.Helper()
 	var requests sync.WaitGroup
@@ -149,7 +150,7 @@ func TestSmallAnswerDoesNotShareConnectionOfLargeOne(t *testing.T) {
 	})
 }
 
-// On a line that the large answers fill, a new connection would take seconds.
+// On a link that large responses have saturated, opening a new connection would take seconds.
 func TestLargeAnswersLeaveOpenConnectionToSmallOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
@@ -170,7 +171,7 @@ func TestLargeAnswersLeaveOpenConnectionToSmallOnes(t *testing.T) {
 	})
 }
 
-// A NAT has forgotten the connection. A status 503 says nothing about that.
+// A timeout may mean that a NAT has dropped the connection, so the client reconnects. A 503 does not make it reconnect.
 func TestIPAddressGetsNewConnectionAfterSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)

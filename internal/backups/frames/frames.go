@@ -1,5 +1,6 @@
-// Package frames is the form of the backups of gates and connectors. A frame is a kind, and a key and a value, each after
-// its length as a varint. The last frame has the kind End, and the SHA-256 of all frames before it.
+// Package frames implements the file format of gate and connector backups. A frame consists of a kind byte, a key and a value.
+// Key and value are each prefixed with their length as a varint. The last frame has the kind End, and holds the SHA-256 of all
+// earlier frames.
 package frames
 
 import (
@@ -17,10 +18,10 @@ const End = 'E'
 
 const (
 	buffer  = 256 << 10
-	maxPart = 1 << 20 // of a key or a value that is read, in bytes
+	maxPart = 1 << 20 // largest key or value that a Reader accepts, in bytes
 )
 
-// ErrDamaged says that a backup is not what a Writer wrote.
+// ErrDamaged reports that a backup is corrupt or truncated.
 var ErrDamaged = errors.New("the backup is damaged or cut off: use another copy")
 
 // Writer writes frames. After its first error it writes nothing.
@@ -31,14 +32,13 @@ type Writer struct {
 	sum hash.Hash
 }
 
-// NewWriter begins with the line magic, which says whose backup this is.
+// NewWriter returns a Writer that starts its output with the line magic, which identifies the type of backup.
 func NewWriter(w io.Writer, magic string) *Writer {
 	f := &Writer{w: bufio.NewWriterSize(w, buffer), sum: sha256.New()}
 	_, f.Err = f.w.WriteString(magic)
 	return f
 }
 
-// Frame writes one frame.
 func (f *Writer) Frame(kind byte, key string, value []byte) {
 	for _, part := range [][]byte{head(kind, key, value), value} {
 		f.sum.Write(part)
@@ -52,7 +52,7 @@ func head(kind byte, key string, value []byte) []byte {
 	return binary.AppendUvarint(append(binary.AppendUvarint([]byte{kind}, uint64(len(key))), key...), uint64(len(value)))
 }
 
-// End writes the last frame, and returns the first error of all.
+// End writes the last frame and flushes the output. It returns the first error of any write.
 func (f *Writer) End() error {
 	f.Frame(End, "", f.sum.Sum(nil))
 	if f.Err != nil {
@@ -61,7 +61,7 @@ func (f *Writer) End() error {
 	return f.w.Flush()
 }
 
-// Reader reads frames. Its fields are those of the frame that was read last.
+// Reader reads frames. Its exported fields hold the most recently read frame.
 type Reader struct {
 	Kind  byte
 	Key   string
@@ -71,18 +71,19 @@ type Reader struct {
 	sum hash.Hash
 }
 
-// NewReader does not read yet.
+// NewReader returns a Reader for r. It does no I/O.
 func NewReader(r io.Reader) *Reader {
 	return &Reader{in: bufio.NewReaderSize(r, buffer), sum: sha256.New()}
 }
 
-// Begins reads the first line, and reports whether that is magic.
+// MatchMagic reads the first line and reports whether it equals magic.
 func (r *Reader) Begins(magic string) bool {
 	line, _ := r.in.ReadSlice('\n')
 	return string(line) == magic
 }
 
-// Next reads a frame. Only a frame of the kind End shows that the earlier ones were right. Every error is ErrDamaged.
+// Next reads the next frame. The checksum is in the End frame, so earlier frames are unverified until that frame is read. Every
+// error wraps ErrDamaged.
 func (r *Reader) Next() (err error) {
 	if r.Kind, err = r.in.ReadByte(); err != nil {
 		return errors.Join(ErrDamaged, err)

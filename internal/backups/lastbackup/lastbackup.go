@@ -1,8 +1,8 @@
-// Package lastbackup keeps the time of a server's last good backup, for its metrics. It also tells the backup command
-// which store a backup is of (timeline.go).
+// Package lastbackup records the time of a server's last successful backup, for its metrics. It also tells the backup command
+// which store a backup came from (timeline.go).
 //
-// A server cannot tell whether the bytes that it sent have reached a disk. So the backup command reports back once it has
-// verified and stored them, and only that report counts.
+// A server cannot know whether the bytes that it sent have reached a disk. So a backup is recorded only when the backup command
+// reports that it has verified and stored them.
 package lastbackup
 
 import (
@@ -22,19 +22,19 @@ const (
 	Help   = "When the last good backup of this server was finished; 0 if there was none."
 )
 
-// The same for the record of OpenChanges.
+// The name and the help text of the gauge for a registry's last change file (OpenChanges).
 const (
 	ChangesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
 	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
 )
 
-// The same for the record of OpenJournal.
+// The name and the help text of the gauge for the last backup of a gate's revocation journal (OpenJournal).
 const (
 	JournalMetric = "dcann_backup_journal_last_success_timestamp_seconds"
 	JournalHelp   = "When this gate's journal was last backed up; 0 if it never was."
 )
 
-// ReportPath follows the path of a server's backup route. The backup command posts its report there.
+// ReportPath is appended to the path of a server's backup route. The backup command posts there to report a successful backup.
 const ReportPath = "/done"
 
 // Record is the time of the last good backup. It is safe for concurrent use.
@@ -43,13 +43,13 @@ type Record struct {
 	seconds atomic.Int64
 }
 
-// Open reads the record in a data directory. A missing or damaged file counts as no backup, which raises an alert.
+// Open reads the record in a data directory. A missing or damaged file is treated as "no backup", which raises an alert.
 func Open(data string) *Record { return open(filepath.Join(data, "last-backup")) }
 
-// OpenChanges is Open for the last backup of a registry's changes.
+// OpenChanges is like Open, but reads the time of a registry's last change file.
 func OpenChanges(data string) *Record { return open(filepath.Join(data, "last-changes")) }
 
-// OpenJournal is Open for the last backup of a gate's journal.
+// OpenJournal is like Open, but reads the time at which a gate's revocation journal was last backed up.
 func OpenJournal(data string) *Record { return open(filepath.Join(data, "last-journal")) }
 
 func open(path string) *Record {
@@ -73,8 +73,8 @@ func (r *Record) Set(t time.Time) error {
 	return nil
 }
 
-// Seconds returns the Unix time of the last good backup, or 0. It does no I/O. A time in the future was recorded with a wrong
-// clock. It counts as no backup, because it would silence the alert.
+// Seconds returns the Unix time of the last successful backup, or 0 if there is none. It does no I/O. It also returns 0 for a
+// time in the future, which a wrong clock must have recorded and which would silence the alert.
 func (r *Record) Seconds() float64 {
 	seconds := r.seconds.Load()
 	if InFuture(time.Unix(seconds, 0), time.Now()) {
@@ -83,5 +83,5 @@ func (r *Record) Seconds() float64 {
 	return float64(seconds)
 }
 
-// InFuture reports whether t is further ahead of now than good clocks differ.
+// InFuture reports whether t is ahead of now by more than normal clock skew.
 func InFuture(t, now time.Time) bool { return t.Sub(now) > 5*time.Minute }

@@ -15,15 +15,19 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// ManifestPath follows the path of a node's backup route. GET returns the manifest, and POST adds ?name=NAME&size=BYTES.
+// ManifestPath is appended to the path of a node's backup route. GET returns the manifest, and POST with ?name=NAME&size=BYTES
+// adds an entry.
 const ManifestPath = "/files"
 
-// maxManifest is the size in bytes at which the older half of a manifest is dropped. A half has a month of change files.
+// maxManifest is the size in bytes at which the older half of a manifest is dropped. The remaining half covers a month of change
+// files.
 const maxManifest = 8 << 20
 
-// Manifest has the name and the size of each backup and change file that a node has given out, in lines of "NAME SIZE". The backup
-// command cannot decrypt its earlier files, so it compares them with these lines. The manifest lies beside the node's data, and
-// is rolled back with them: a file that it lacks may have writes that the node has lost.
+// Manifest lists every backup and change file that a node has served, one "NAME SIZE" line each. The backup command cannot
+// decrypt its earlier files, so it checks them against this list.
+//
+// The manifest is stored in the node's data directory, and is rolled back with the data. So a file that is missing from the
+// manifest may contain writes that the node has lost.
 //
 // A Manifest is safe for concurrent use.
 type Manifest struct {
@@ -34,7 +38,7 @@ type Manifest struct {
 // OpenManifest returns the manifest in a data directory. It does no I/O.
 func OpenManifest(data string) *Manifest { return &Manifest{path: filepath.Join(data, "backup-files")} }
 
-// Add records a file, and syncs the record. The name must have no blank.
+// Add appends an entry and syncs it to disk. The name must not contain whitespace.
 func (m *Manifest) Add(name string, size uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -47,7 +51,7 @@ func (m *Manifest) Add(name string, size uint64) error {
 		return err
 	}
 
-	_, err = fmt.Fprintf(file, "\n%s %d", name, size) // the newline comes first, so a torn line spoils no other
+	_, err = fmt.Fprintf(file, "\n%s %d", name, size) // a leading newline keeps a torn line from corrupting this one
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
@@ -64,7 +68,7 @@ func (m *Manifest) trim() error {
 	return durable.Replace(m.path, newer, 0o600)
 }
 
-// Text returns the lines, for ParseManifest.
+// Text returns the manifest's content, which ParseManifest can parse.
 func (m *Manifest) Text() ([]byte, error) {
 	text, err := os.ReadFile(m.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -73,7 +77,7 @@ func (m *Manifest) Text() ([]byte, error) {
 	return text, err
 }
 
-// Unknown returns the names that the manifest lacks. It returns none if the manifest cannot be read.
+// Unlisted returns the names that are not in the manifest. It returns nil if the manifest cannot be read.
 func (m *Manifest) Unknown(names []string) []string {
 	if len(names) == 0 {
 		return nil
@@ -87,10 +91,10 @@ func (m *Manifest) Unknown(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return known[name] != nil })
 }
 
-// Sizes has the recorded sizes of each name. Two destinations can get files of the same name.
+// Sizes maps a file name to its recorded sizes. There can be several, because files at two backup destinations can share a name.
 type Sizes map[string][]int64
 
-// ParseManifest skips lines that it cannot read.
+// ParseManifest parses a manifest, skipping malformed lines.
 func ParseManifest(text []byte) Sizes {
 	sizes := Sizes{}
 	for line := range strings.SplitSeq(string(text), "\n") {

@@ -36,7 +36,7 @@ func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
 		expect(true, map[string]time.Time{"the first run": during, "this run": present})
 		expect(false, map[string]time.Time{"before": before, "between the runs": stopped, "the future": present.Add(time.Hour)})
 
-		// The store is rolled back under the running server, and the record is not.
+		// The store is rolled back while the server runs, but the runs file is not.
 		second.Note("timeline", 9)
 		expect(false, map[string]time.Time{"the first run": during, "this run": present})
 
@@ -51,7 +51,7 @@ func TestRunsRememberBackupsOfEarlierRelease(t *testing.T) {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)
 		if !inherited {
-			OpenRuns(data).Note("timeline", 1) // this release compares before each backup
+			OpenRuns(data).Note("timeline", 1) // the current release does this before each backup
 		}
 		if err := OpenJournal(data).Set(made); err != nil {
 			t.Fatal(err)
