@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Stored answers have "endpoint", as a string or an array. A response has "endpoints", which is all that a client reads.
+// A cached answer stores a strand's URLs in the JSON field "endpoint", as a string or an array. An HTTP response uses "endpoints"
+// instead, which is the only field that clients read.
 func TestStoredStrandKeepsItsMemberName(t *testing.T) {
 	for member, want := range map[string][]string{`"endpoint":"a"`: {"a"}, `"endpoint":["a","b"]`: {"a", "b"}} {
 		var a answer

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
+// rewriteAnswer replaces substrings in the JSON of a stored answer. pairs alternates old and new strings.
 func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	f.Helper()
 
@@ -17,7 +17,7 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	s := f.resolver.store.forCountry(id.Country(), nil)
 	encoder, decoder := coders()
 	raw := s.rawAnswer(id)
-	at := bytes.Index(raw[fingerprintSize:], []byte("\x28\xb5\x2f\xfd")) + fingerprintSize // where a frame of zstd begins
+	at := bytes.Index(raw[fingerprintSize:], []byte("\x28\xb5\x2f\xfd")) + fingerprintSize // the zstd frame's magic number
 	text := rogue.Must(decoder.DecodeAll(raw[at:], nil))
 
 	for i := 0; i < len(pairs); i += 2 {
@@ -29,8 +29,9 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	rogue.Must(0, s.Update(Answers, s.answerKey(id), func([]byte) []byte { return encoder.EncodeAll(text, raw[:at:at]) }))
 }
 
-// "v" is the format of a cached answer. One in another format is not served, even during an outage: without the accredited uses,
-// which release 2f6334b did not cache, a gate would tell an accredited company that its use is not accredited.
+// The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. Release
+// 2f6334b did not cache accredited uses, so its answers would make a gate tell an accredited company that its use is not
+// accredited.
 func TestCachedAnswerOfAnotherFormatIsAMiss(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{``, `,"v":2`} {

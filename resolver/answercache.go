@@ -67,7 +67,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	if cacheable && t.Breaker.IsDown(reg.Signers) {
 		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, reg); fallback != nil {
 			if !probing {
-				_, _ = c.startFetch(ctx, country, id, reg, q) // this fetch becomes the breaker's probe, if a probe is due
+				_, _ = c.startFetch(ctx, country, id, reg, q) // this fetch becomes the circuit breaker's probe, if one is due
 			}
 			return fallback.withZoneStatus(reg), nil
 		}
@@ -151,8 +151,8 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	return nil, failure
 }
 
-// hasUnexpired cheaply predicts whether unexpired would return an answer. It checks only the fetch time, unless the country
-// is followed.
+// hasUnexpired cheaply predicts whether the cache holds an unexpired answer for id. It checks only the fetch time, unless the
+// resolver follows the country's log.
 func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
@@ -177,7 +177,8 @@ func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	c.fetcher.useNextNode(c.fetcher.runner.Context(), c.trust, country)
 }
 
-// forget evicts the history of a record, and its answers for the given countries and for all that this process has contacted.
+// forget evicts a record's cached history and answers, in the given countries and in every country that this process has
+// contacted.
 func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err error) {
 	f := c.store.generations.of(id)
 	f.mu.Lock()

@@ -14,7 +14,8 @@ import (
 // startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q Query) (*flight.Flight[*answer], error) {
-	// A batch may have prefetched its bundle before another caller arrived, so its fresh lookups are not shared.
+	// Fresh lookups in a batch do not share fetches, because the batch may have prefetched its bundle before another caller
+	// arrived.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
 		if next := c.fresh.Next(c.fetchName(country, id, reg, q)); next != nil {
@@ -77,12 +78,12 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		return a, nil
 	}
 	if failure.Kind == Unverifiable || failure.Kind == CacheFailed {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
 	}
 	return nil, failure
 }
 
-// mayBeOldTrust reports whether a failure could come from a root zone or a trust file that was replaced during the fetch.
+// mayBeOldTrust reports whether a failure could be caused by the replacement of the root zone or trust file during the fetch.
 func mayBeOldTrust(failure *Error) bool {
 	return failure.Kind.outage() || failure.Kind == Unverifiable && failure.Lie == nil
 }
@@ -90,11 +91,12 @@ func mayBeOldTrust(failure *Error) bool {
 // answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
 // fetch began.
 //
-// A fetch can also prove records that nobody asked for, such as a provider's. Such an answer is stored only to replace a
-// cached one that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces a usable fallback.
+// A fetch can also prove records that were not requested, such as a provider's. Such an answer is stored only to replace a cached
+// answer that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces an answer that could still
+// be served during an outage.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
-	return func(a *answer, asked bool) {
-		replacesNothing := !asked && a.Due == nil // Due is set if the answer raises the counts of a known record
+	return func(a *answer, requested bool) {
+		replacesNothing := !requested && a.Due == nil // Due is set if the answer raises the counts of a known record
 		if c.options.Refresh <= 0 || replacesNothing {
 			return
 		}
@@ -106,9 +108,9 @@ func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation
 		}
 
 		generation.ifCurrent(func() {
-			if !asked || a.partial {
+			if !requested || a.partial {
 				stored, log := s.answer(a.ID, reg.Signers)
-				if !asked && stored == nil {
+				if !requested && stored == nil {
 					return
 				}
 				if stored != nil && c.servesInOutage(c.factsOf(stored, log, reg)) && stored.sameOwn(a) {
@@ -157,13 +159,13 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return found.pages, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
 	}
 	return nil, failure
 }
 
-// reloadTrust reads a country's registry from the Trust again. If the signers and the root zone are unchanged, it
-// returns the argument before.
+// reloadTrust reads a country's Registry from the Trust again. If the trusted keys and the root zone are unchanged, it returns
+// before and false.
 func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
 	if err != nil || now.trustVersion() == before.trustVersion() {

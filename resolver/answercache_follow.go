@@ -28,11 +28,12 @@ type ttlExtension struct {
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// canBeExtended is false for an absence, and for a passport that has moved away: a purge changes its answer without adding a leaf.
+// canBeExtended reports whether following the log may extend the answer's TTL. It may not for an absence, or for a passport that
+// has moved away: a purge changes that answer without adding a leaf.
 func (a *answer) canBeExtended() bool { return a.Status != "" && a.Status != registry.Moved }
 
-// ttlExtensionOf returns the data for extending an answer, or nil if the answer must expire as usual. An answer affected by a
-// restore is excluded, because it also depends on what this resolver has stored.
+// ttlExtensionOf returns the data needed to extend an answer's TTL, or nil if the answer must expire as usual. An answer affected
+// by a restore is excluded, because it also depends on what this resolver has stored.
 func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
 	if !l.followed || !found.canBeExtended() || len(l.lost) > 0 {
 		return nil
@@ -110,8 +111,8 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	}
 }
 
-// isVerifiedUnder reports whether an extensible answer was verified with these keys and this root zone. Only a stored answer has
-// a fingerprint: any other has just been fetched under reg.
+// isVerifiedUnder reports whether the answer was verified with reg's keys and root zone. a.Extensible must be set. An answer
+// without a fingerprint did not come from the cache, so it was just fetched with reg's keys.
 func (a *answer) isVerifiedUnder(reg Registry) bool {
 	sameSigners := a.fingerprint == nil || bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers))
 	return sameSigners && a.Extensible.Zone == reg.trustVersion().zone.Targets.Version

@@ -34,7 +34,8 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 		c.extend(a, changes)
 	}
 
-	// A search asks all countries for one passport. It finds an absence in nearly every country, and its requests are rate-limited.
+	// A search queries every country for one passport, and nearly all of them prove an absence. Search requests are rate-limited,
+	// so those absences are cached for longer.
 	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceLife, MaxAge: c.options.MaxAge}
 	if search {
 		limits.AbsenceTTL = DefaultRefresh
@@ -62,10 +63,10 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 		return nil
 	}
 	changes := c.fetcher.logChangesOf(a, nil)
-	c.extend(a, changes) // so that its age counts from the last poll
+	c.extend(a, changes) // so that its age is measured from the last poll
 
 	facts := c.factsOf(a, log, reg)
-	if !c.servesInOutage(facts) { // the counts of such an answer must not be completed
+	if !c.servesInOutage(facts) { // checked early, so that completeCounts never runs for an unusable answer
 		return nil
 	}
 	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)
@@ -94,7 +95,7 @@ func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
 	return verdict == freshness.Stale
 }
 
-// factsOf returns the facts about a cached answer, apart from those that changesOf finds.
+// factsOf returns the inputs of freshness.Decide for a cached answer, except RecordChanged and ProviderChanged (see changesOf).
 func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.Facts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.Facts{

@@ -24,8 +24,8 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 	b.prefetch.life, b.prefetch.end = context.WithCancel(r.fetcher.runner.Context())
 	b.prefetch.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
 
-	// A proof is worth prefetching if Find will ask for it, in the country that the identifier names. That excludes cached
-	// answers, and passports that are known to have moved.
+	// Prefetch a proof only if Find will request it from the country that the identifier names. That excludes cached answers, and
+	// passports that are known to have moved.
 	b.prefetch.wanted = func(id registry.ID, fresh bool) bool {
 		home, err := r.home(id, nil)
 		return err == nil && home == id.Country() && (fresh || !r.answers.hasUnexpired(home, id))

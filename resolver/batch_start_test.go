@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// useHTTP2 serves the node over TLS, and returns the count of the resolver's connections to it.
+// useHTTP2 serves the node over TLS with HTTP/2, and returns a counter of the connections that the resolver opens to it.
 func (d *distant) useHTTP2() *atomic.Int64 {
 	node := withConsistencyProof(d.publish())
 	delayed := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,7 +46,8 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	return dials
 }
 
-// The goroutines of a batch start in any order. In the reverse one, no group covers them. The proof of their provider is a shared step.
+// A batch's goroutines can start in any order. In reverse order, no prefetch covers them, so each lookup sends its own request.
+// Those requests, and the shared request for their provider, must reuse the existing connection.
 func TestFirstLookupsOfBatchOpenNoConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)

@@ -21,15 +21,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A batch prefetches bundles (the proofs of records) in groups of growing size; the first identifier is never prefetched.
-// In the list of createBatch, the third group has four identifiers, and begins with Alice.
+// A batch prefetches bundles (the proofs of records) in groups of growing size; the first identifier is never prefetched. In the
+// list that createBatch returns, the third group has four identifiers, and begins with Alice.
 const (
 	aliceIndex = 5
 	groupEnd   = 8 // the last index of that group
 )
 
-// createBatch creates ten passports. It returns their identifiers, with Alice's, an unknown one, a duplicate and an invalid
-// one. It also stops the resolver's clock, so that only the test advances it.
+// createBatch creates ten passports. It returns their identifiers, plus Alice's, an unknown one, a duplicate and an invalid one.
+// It also stops the resolver's clock, so that only the test advances it.
 func (f *fixture) createBatch() (dids []string) {
 	now := time.Now()
 	f.options.Now = func() time.Time { return now.Add(time.Duration(f.ahead.Load())) }
@@ -91,7 +91,7 @@ func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte)
 func TestBatchMatchesSingleLookups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		happens func(f *fixture, backup *rogue.Registry) // between the two rounds of lookups
+		happens func(f *fixture, backup *rogue.Registry) // runs between the two rounds of lookups
 		alice   string                                   // part of Alice's result in the second round
 	}{
 		"nothing": {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
@@ -172,8 +172,8 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 	want := f.resolveAll(f.resolver, dids, false, nil)
 
 	for name, c := range map[string]struct {
-		edit    func([][]byte) [][]byte // of the group that begins with Alice
-		alone   int64                   // wanted single requests, besides those for the first identifier and the provider
+		edit    func([][]byte) [][]byte // applied to the response for the group that begins with Alice
+		alone   int64                   // expected single-bundle requests, besides those for the first identifier and the provider
 		refused bool                    // whether Alice's lookup must fail
 	}{
 		"honest": {edit: func(l [][]byte) [][]byte { return l }, alone: 0, refused: false},
@@ -253,7 +253,7 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 	}
 }
 
-// Something changes after Alice's bundle was prefetched, and before it is used.
+// In each case, something changes between the prefetch of Alice's bundle and her lookup. The result must reflect the change.
 func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	t.Parallel()
 	withdraw := func(f *fixture) {

@@ -27,8 +27,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// witnessedNode runs a real node with two real witnesses in this process. It returns a trust file that
-// demands both.
+// witnessedNode runs a real node with two real witnesses in this process. It returns a trust file that requires both.
 func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditation jws.PrivateKey) {
 	key := testkit.Key()
 	quiet := slog.New(slog.DiscardHandler)
@@ -71,7 +70,7 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 		client.Options{Retry: time.Minute})), rogue.Must(wallet.ReadKey(filepath.Join(data, "accreditation.pem")))
 }
 
-// BenchmarkResolve resolves new passports of a real node in all ways, in turn: unverified, for the first time
+// BenchmarkResolve resolves new passports at a real node in three ways: without verification (plain), verified for the first time
 // (cold), and from the cache (warm).
 func BenchmarkResolve(b *testing.B) {
 	trustFile, c, accreditation := witnessedNode(b)
@@ -117,10 +116,10 @@ func BenchmarkResolve(b *testing.B) {
 			Accepted: new(true),
 			Iat:      op.Iat,
 		}.Sign(key, "sign-1")).Compact())
-		rogue.Must(c.Record(ctx, op.ID)) // the node has it in its cache
+		rogue.Must(c.Record(ctx, op.ID)) // warm the node's cache
 	}
 
-	// Wait until all of that is published.
+	// Wait until all these writes are published.
 	rogue.Must(c.SubjectBundle(ctx, resolver.Key{}, true))
 	trust := rogue.Must(resolver.Pinned(trustFile, c.Base()))
 	took := map[string]time.Duration{}
@@ -129,7 +128,7 @@ func BenchmarkResolve(b *testing.B) {
 		"disk":   resolver.New(trust, resolver.Options{Cache: resolver.Dir(b.TempDir())}),
 	}
 
-	// Alternate between the ways, so that a change in the machine's load affects them alike.
+	// Interleave the measurements, so that a change in the machine's load affects them equally.
 	for some := range slices.Chunk(ids, 50) {
 		measure := func(name string, resolve func(registry.ID)) {
 			began := time.Now()
@@ -153,8 +152,7 @@ func BenchmarkResolve(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkPublish measures from a write to its verified proof with two cosignatures, at about 100 writes a
-// second.
+// BenchmarkPublish measures the latency from a write to its verified proof with two cosignatures, at about 100 writes a second.
 func BenchmarkPublish(b *testing.B) {
 	trustFile, c, _ := witnessedNode(b)
 	trust := rogue.Must(proof.ParseTrust(trustFile))

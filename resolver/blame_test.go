@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// Each of three nodes may be silent for 2 s, so a caller with a deadline gives up before the fetch has failed.
+// Each of the three nodes may stall for 2 s, so a caller with a short deadline gives up before the fetch fails. Its error must
+// still name the cause.
 func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
@@ -60,7 +61,7 @@ func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 				d.options.Transport = outbound.Failover(direct)
 				d.restart()
 
-				// The last lookup gets the error of the open breaker.
+				// The last lookup gets its error from the open circuit breaker.
 				for i, deadline := range []time.Duration{3 * time.Second, time.Minute, time.Minute, time.Minute} {
 					ctx, cancel := context.WithTimeout(d.Context(), deadline)
 					_, err := d.resolver.Resolve(ctx, string(unknownID("xz", i)))

@@ -34,14 +34,14 @@ type Key = merkle.Key
 
 func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 
-// Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other
-// values, and should make them durable before Update returns: each lost value lets a registry roll something back unnoticed.
+// Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other values,
+// and should make them durable before Update returns: each lost value lets a registry roll something back unnoticed.
 //
-// Losing an answer does little harm: the record is fetched again. Only if its country is unreachable then, there is no
-// stale answer to fall back on. The resolver writes an answer before it writes the counts that the answer proves.
+// Losing an answer does little harm: the record is fetched again, and the only cost is that no stale answer is available if its
+// country is unreachable. The resolver writes an answer before it writes the counts that the answer proves.
 type Shelf string
 
-// The shelves.
+// The namespaces of a Cache.
 const (
 	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
 	Counts   Shelf = "counts"   // 45 bytes for each record or strand ever proved to exist, plus 111 for a record that has changed

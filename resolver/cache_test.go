@@ -31,13 +31,14 @@ func TestUpdatesAreAtomic(t *testing.T) {
 	})
 }
 
-// The memory cache evicts by size, and the disk cache by age. Counts detect a rollback of the registry, so they must stay.
+// The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, which detect a rollback
+// of the registry.
 func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
 	t.Parallel()
 	memory := NewMemory(1)
 	dir := Dir(t.TempDir())
 	for _, cache := range []Cache{memory, dir} {
-		// Each shelf (a section of the cache) gets two values. want is how many must remain.
+		// Store two values in each namespace. want is how many must remain.
 		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
 			for i := range byte(2) {
 				// Make all files old enough for eviction, and then store a value of one byte.

@@ -11,23 +11,26 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file hands the followers' verified leaves to callers who keep results of their own. A token names a subject of a log: a
-// record, or a strand. Changes lists the tokens that have changed, and Result.Watch those that a result depends on.
+// This file implements the change feed, which lets callers invalidate their own caches from the log leaves that the followers
+// have verified. A token names a subject of a log: a record or a strand. Changes lists the tokens that have changed, and
+// Result.Watch lists the tokens that a result depends on.
 
-// Changes lists what the logs of the followed countries show after a cursor. If there is nothing new, it waits for news until
-// ctx ends, and then returns what it has. It makes no request of its own, and stores nothing about the caller.
+// Changes returns the changes in the followed countries' logs after a cursor, and the next cursor. If there are none, it waits
+// until one arrives or ctx ends. It sends no requests itself, and stores nothing about the caller.
 //
-// A caller looks up again each result whose Watch has a changed token, or a token of a country to recheck. It sets Query.After
-// to the new cursor. A result that has no Watch must be looked up again later.
+// The caller must repeat the lookup of each result whose Watch contains a changed token, or any token of a country in Recheck,
+// with Query.After set to the new cursor. The feed does not cover a result without a Watch, so the caller must look it up again
+// later.
 func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cursor) {
 	r.AwaitChanges(ctx, after)
 	return r.changesAfter(after)
 }
 
-// AwaitChanges is the wait of Changes. A server calls it first, so that its waiting requests hold no pages in memory.
+// AwaitChanges blocks until Changes has something to report after the cursor, or ctx ends. A server calls it before Changes, so
+// that waiting requests hold no response pages in memory.
 func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
 	for ctx.Err() == nil {
-		published := r.fetcher.followers.nextState() // before the read, so that no state is missed
+		published := r.fetcher.followers.nextState() // subscribe before checking, so that no update is missed
 		if r.hasNews(after) {
 			return
 		}
@@ -39,12 +42,12 @@ func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
 	}
 }
 
-// hasNews reports whether changesAfter would advance the cursor.
+// hasChanges reports whether changesAfter would advance the cursor.
 func (r *Resolver) hasNews(after Cursor) bool {
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
-		mark := after.marks[country]
-		if place := w.placeOf(mark, state); place == lostTrack || place == inTable && mark.Size < state.mark.Size {
+		pos := after.marks[country]
+		if covered := w.placeOf(pos, state); covered == lostTrack || covered == inTable && pos.Size < state.mark.Size {
 			return true
 		}
 	}
@@ -56,24 +59,24 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	next := Cursor{map[registry.Country]logMark{}}
 	maps.Copy(next.marks, after.marks) // another resolver may follow countries that this one does not
 
-	// The order of a map is random, so a country with a backlog does not always take the whole page.
+	// Map iteration order is random, so a country with a backlog does not always fill the whole page.
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
-		mark := after.marks[country]
+		pos := after.marks[country]
 		end := state.mark
 		room := int64(wire.MaxChanged - len(changes.Changed))
 
 		var keys []follow.ShortKey
-		switch w.placeOf(mark, state) {
+		switch w.placeOf(pos, state) {
 		case notYetKnown:
 			continue
 		case lostTrack:
 			changes.Recheck = append(changes.Recheck, country)
-			keys = state.newestChanges(mark.Size, room)
-			mark = end
+			keys = state.newestChanges(pos.Size, room)
+			pos = end
 		case inTable:
 			var kept bool
-			if keys, mark, kept = state.changesSince(mark, room); !kept { // so the next call finds lostTrack
+			if keys, pos, kept = state.changesSince(pos, room); !kept { // the next call reports a recheck
 				changes.More = true
 				continue
 			}
@@ -82,12 +85,12 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 			changes.Changed = append(changes.Changed, tokenOf(country, key))
 		}
 
-		if mark.Size == end.Size {
+		if pos.Size == end.Size {
 			changes.AsOf[country] = state.proof.AsOf
 		} else {
 			changes.More = true
 		}
-		next.marks[country] = mark
+		next.marks[country] = pos
 	}
 
 	slices.Sort(changes.Changed)
@@ -96,20 +99,20 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	return changes, next
 }
 
-// changesSince returns the subjects of at most limit leaves after a mark, and the mark after them. kept is false if the table has
-// just dropped these leaves.
-func (f *followed) changesSince(mark logMark, limit int64) (_ []follow.ShortKey, next logMark, kept bool) {
-	next = logMark{Log: mark.Log, Size: min(f.mark.Size, mark.Size+limit)}
+// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. kept is false
+// if the table has just dropped the leaves.
+func (f *followed) changesSince(pos logMark, limit int64) (_ []follow.ShortKey, next logMark, kept bool) {
+	next = logMark{Log: pos.Log, Size: min(f.mark.Size, pos.Size+limit)}
 	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
-		return nil, mark, false
+		return nil, pos, false
 	}
 
-	keys, kept := f.table.Changed(mark.Size, next.Size)
+	keys, kept := f.table.Changed(pos.Size, next.Size)
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of at most limit leaves after a size, as far as the table has them. A recheck takes long, and
-// these let the caller begin with the results that have really changed.
+// newestChanges returns the subjects of the newest leaves beyond log size after: at most limit, and only those still in the
+// table. Rechecking a whole country is slow, so the caller can start with these results, which are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.Facts().From)
 	if after == 0 || from >= f.proof.Size {
@@ -120,38 +123,39 @@ func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	return keys
 }
 
-// place says what a follower knows of the leaves after a caller's mark.
+// coverage says whether a follower can list the leaves after a caller's log position.
 type place int
 
 const (
 	notYetKnown place = iota // the follower must first read newer or older leaves
-	lostTrack                // any answer may have changed
+	lostTrack                // the changes cannot be listed, so any answer may have changed
 	inTable
 )
 
-// placeOf also requests the older leaves that a mark needs, as after a restart.
-func (w *follower) placeOf(mark logMark, state *followed) place {
+// coverageOf reports whether the follower can list the leaves after pos. If that needs older leaves, as after a restart, it
+// requests them.
+func (w *follower) placeOf(pos logMark, state *followed) place {
 	if state.table == nil {
 		return notYetKnown
 	}
 
 	end := state.mark
-	facts := state.table.Facts() // first, so that contradicts sees every leaf that these facts cover
-	if mark.Log != end.Log || state.contradicts(mark) {
-		if mark.Content.Second() > end.Content.Second() { // another resolver has already seen a restore, a rollback or new keys
+	facts := state.table.Facts() // read first, so that contradicts sees every leaf that these facts cover
+	if pos.Log != end.Log || state.contradicts(pos) {
+		if pos.Content.Second() > end.Content.Second() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
 		}
 		return lostTrack
 	}
 
 	facts.To = end.Size // the table may have grown beyond that checkpoint
-	if mark.Size > facts.To || facts.LastBarrier > facts.To {
+	if pos.Size > facts.To || facts.LastBarrier > facts.To {
 		return notYetKnown
 	}
 
-	last := mark.Size - 1 // this leaf shows whether the mark is of the same branch
+	last := pos.Size - 1 // this leaf shows whether pos is on the same branch of the log
 	switch {
-	case follow.Decide(facts, mark.Size) == follow.Unknown: // a later leaf may affect every answer
+	case follow.Decide(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
 		return lostTrack
 	case last >= facts.From:
 		return inTable
@@ -162,28 +166,28 @@ func (w *follower) placeOf(mark logMark, state *followed) place {
 	return lostTrack
 }
 
-// contradicts reports whether a mark is known to be of another branch of the followed log, as after a rollback of the registry.
-func (f *followed) contradicts(mark logMark) bool {
-	if mark.Log != f.mark.Log {
+// contradicts reports whether pos is known to be on another branch of the followed log, as after a rollback of the registry.
+func (f *followed) contradicts(pos logMark) bool {
+	if pos.Log != f.mark.Log {
 		return false
 	}
-	if mark.Size > f.mark.Size { // within one log, time never goes back
-		return mark.Content.Second() < f.mark.Content.Second()
+	if pos.Size > f.mark.Size { // within one log, time never goes back
+		return pos.Content.Second() < f.mark.Content.Second()
 	}
 
-	known, kept := f.table.Fingerprint(mark.Size)
-	return kept && !mark.Content.Matches(known)
+	known, kept := f.table.Fingerprint(pos.Size)
+	return kept && !pos.Content.Matches(known)
 }
 
 func tokenOf(country registry.Country, key follow.ShortKey) string {
 	return fmt.Sprintf("%s:%016x", country, key)
 }
 
-// precedes reports whether an answer is older than the cursor, so that Changes would not list what it lacks.
+// isAheadOf reports whether the cursor is past the answer's checkpoint. Changes would then omit the changes between the two.
 func (c *Cursor) precedes(a *answer) bool { return a.Proof.Size < c.marks[a.country].Size }
 
-// suits reports whether a cached answer can serve a lookup with this cursor, which may be nil. An answer that was fetched before
-// its country was followed cannot get tokens.
+// canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. It cannot if the answer is older
+// than the cursor, or was fetched before its country was followed and so has no Watch tokens.
 func (f *followers) suits(c *Cursor, a *answer) bool {
 	if c == nil {
 		return true
@@ -192,16 +196,17 @@ func (f *followers) suits(c *Cursor, a *answer) bool {
 	return !c.precedes(a) && !lacksTokens
 }
 
-// withWatch sets a.Watch if Changes, from the cursor on, lists each change to the answer. It returns a. c may be nil.
+// withWatch sets a.Watch, provided that Changes will report every change to the answer from cursor c onwards. It returns a. c may
+// be nil.
 func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	if c == nil || c.precedes(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a
 	}
-	mark := c.marks[a.country]
-	if mark.Log != identityOf(a.Proof.Origin, reg) {
+	pos := c.marks[a.country]
+	if pos.Log != identityOf(a.Proof.Origin, reg) {
 		return a
 	}
-	if w := f.of(a.country); w != nil && w.state.Load().contradicts(mark) {
+	if w := f.of(a.country); w != nil && w.state.Load().contradicts(pos) {
 		return a
 	}
 
@@ -212,7 +217,7 @@ func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	return a
 }
 
-// joinWatch returns the Watch of a result that rests on two answers.
+// joinWatch merges the Watch tokens of two answers that a result depends on. It returns nil if either answer has none.
 func joinWatch(a, b []string) []string {
 	if a == nil || b == nil {
 		return nil

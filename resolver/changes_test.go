@@ -19,9 +19,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// Package state has a test that keeps a company's table through random histories of real registries.
+// Package node/state also tests the change feed, by keeping a company's table in sync through random histories of real
+// registries.
 
-// changes waits as the HTTP route does. The cursor passes through its text.
+// changes calls Resolver.Changes with the HTTP route's timeout. It round-trips the returned cursor through its text form.
 func (d *distant) changes(after Cursor) (wire.Changes, Cursor) {
 	ctx, cancel := context.WithTimeout(d.Context(), wire.MaxWait)
 	defer cancel()
@@ -84,7 +85,8 @@ func TestChangesAfterRestartComeInPagesWithoutRecheck(t *testing.T) {
 	})
 }
 
-// Otherwise a key that is removed in the same moment would wait until the caller has rechecked all its results.
+// A response that demands a recheck still lists the known changes. Otherwise the caller would notice a key that was removed at
+// the same moment only after rechecking all its results.
 func TestRecheckStillNamesKnownChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
@@ -162,7 +164,7 @@ func TestOmittedLeafNeverAdvancesChanges(t *testing.T) {
 			honest := httptest.NewRecorder()
 			v.ServeHTTP(honest, r)
 			tile := honest.Body.Bytes()
-			copy(tile[len(tile)-2*entry:], tile[len(tile)-entry:]) // the seal takes the place of the withdrawal
+			copy(tile[len(tile)-2*entry:], tile[len(tile)-entry:]) // overwrite the withdrawal with the seal
 			respondWith(wire.TypeTile, string(tile))(w, r)
 		}), v))
 
@@ -212,7 +214,7 @@ func TestListedCountriesAreFollowedWhileListed(t *testing.T) {
 	})
 }
 
-// rollBack replaces the registry by a branch of it, and the resolver by one with an empty cache.
+// rollBack replaces the registry with the given branch, and restarts the resolver with an empty cache.
 func (d *distant) rollBack(branch *rogue.Registry) {
 	d.Registry = branch
 	d.publish()
@@ -223,7 +225,7 @@ func (d *distant) rollBack(branch *rogue.Registry) {
 func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
 	const lost = 50
 	for name, row := range map[string]struct {
-		grown int // after the rollback
+		grown int // leaves appended after the rollback
 		later time.Duration
 	}{
 		"the log is still shorter":         {0, time.Minute},
@@ -262,7 +264,8 @@ func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
 	}
 }
 
-// A resolver that remembers the lost branch cannot follow the log any more. It must not take turns at demanding a recheck.
+// A resolver that has verified a branch which a rollback then lost cannot follow the new branch. Given a cursor from the new
+// branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
 func TestResolverOfLostBranchWaitsForCursor(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
@@ -280,7 +283,7 @@ func TestResolverOfLostBranchWaitsForCursor(t *testing.T) {
 	})
 }
 
-// Each resolver has its own cache, and has seen other checkpoints. The first page ends between two seals.
+// Each resolver has its own cache, and has seen different checkpoints. The first page of changes ends between two seals.
 func TestResolversAcceptEachOthersCursors(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
@@ -302,7 +305,7 @@ func TestResolversAcceptEachOthersCursors(t *testing.T) {
 	})
 }
 
-// Companies have stored such cursors, and a resolver of 0.21.0 hands them out during a rolling upgrade.
+// Companies have stored cursors without a fingerprint, and a 0.21.0 resolver still issues them during a rolling upgrade.
 func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 	const stored = "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAVAAABovUA9z2bt2xR"
 	old := rogue.Must(ParseCursor(stored)).marks["xz"]
@@ -318,11 +321,12 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 		first, cursor := d.changes(Cursor{})
 		d.Update()
 		d.skip(0)
-		// The time of a proof can be a witness's, in whole seconds. A much earlier time is that of a lost branch.
+		// Such a cursor holds a proof's time, which may be a witness's timestamp in whole seconds. A much earlier time means that
+		// the cursor is from a lost branch.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
-			mark := cursor.marks[rogue.Country]
-			mark.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
-			got, next := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: mark}})
+			pos := cursor.marks[rogue.Country]
+			pos.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
+			got, next := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: pos}})
 			if len(got.Recheck) != rechecks || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
 				d.Errorf("%s earlier: got %+v, want Alice and %d rechecks", earlier, got, rechecks)
 			}
@@ -346,7 +350,7 @@ func TestCursorOf200CountriesFitsHeader(t *testing.T) {
 func TestChangesResumeOnSlowLink(t *testing.T) {
 	for name, row := range map[string]struct {
 		bytesPerSecond int
-		restart        bool // the follower then reads the leaves backwards
+		restart        bool // after a restart, the follower backfills the older leaves
 		within         time.Duration
 	}{
 		"after a restart, at 1 Mbit/s":   {125_000, true, 30 * time.Second},
@@ -404,7 +408,8 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	})
 }
 
-// A new server has no root zone yet, or has answered a lookup just before it began to follow.
+// A new server may start following a country late, because it has no root zone yet. Results that it cached just before must still
+// get Watch tokens.
 func TestResultsHaveTokensAsSoonAsCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value

@@ -20,8 +20,8 @@ import (
 // buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the
 // next reader completes the writes from that copy.
 
-// answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
-type answerSaver func(a *answer, asked bool)
+// answerSaver caches an answer. requested is false for a record that was proved only as a side effect, such as a provider.
+type answerSaver func(a *answer, requested bool)
 
 // pendingCount is the copy of a pending count inside a stored answer.
 type pendingCount struct {
@@ -68,7 +68,7 @@ func (l *lookup) storedCount(k merkle.Key) (rollback.HighWater, error) {
 }
 
 // commit caches an answer and then writes its counts. It skips the answer if a concurrent call has proved a newer one.
-func (l *lookup) commit(a *answer, asked bool) error {
+func (l *lookup) commit(a *answer, requested bool) error {
 	defer l.cache.lock(a.ID).Unlock()
 
 	before, err := l.storedCount(merkle.RecordKey(string(a.ID)))
@@ -76,8 +76,8 @@ func (l *lookup) commit(a *answer, asked bool) error {
 		return err
 	}
 
-	// Add up the newest known counts: own for the record and its pointers to vaults, all with the vaults' providers too. On
-	// the way, collect the subjects that have a buffered count.
+	// Sum the newest known entry counts: own covers the record and its strands, and all also covers their providers. While
+	// summing, collect the subjects that have a buffered count.
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if pending, ok := l.pending[k]; ok && !slices.Contains(subjects, k) {
@@ -104,12 +104,12 @@ func (l *lookup) commit(a *answer, asked bool) error {
 		if !a.partial {
 			l.nodeTransport.succeeded(a.ID)
 		}
-		l.saveAnswer(a, asked)
+		l.saveAnswer(a, requested)
 	}
 	return l.writeCounts(subjects)
 }
 
-// writeCounts writes the buffered counts of these subjects. The error is errBehind if a concurrent call has proved a higher one.
+// writeCounts writes the buffered entry counts of subjects. It returns errBehind if a concurrent call has proved a higher count.
 func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	for _, k := range subjects {
 		failed := l.cache.raise(k, l.pending[k])

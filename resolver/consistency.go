@@ -17,9 +17,9 @@ import (
 // This file checks that a log is append-only. It compares each checkpoint (the signed size and root hash of the log) with the
 // largest one seen so far and with those of the witnesses, and stores the evidence if a log has forked.
 //
-// A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the epoch. The
-// epoch rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin. Tiles
-// are blocks of a log's Merkle tree, from which consistency proofs are computed.
+// A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the timeline number.
+// That number rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin.
+// Tiles are blocks of a log's Merkle tree, from which consistency proofs are computed.
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
@@ -57,9 +57,9 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 
-// replaceCheckpoint makes one attempt to store a checkpoint for advance. before is the encoded form of known. done is
-// false if the stored value has changed in the meantime. The caller must then compare again, because two extensions of
-// one checkpoint can contradict each other.
+// replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. before is the encoded form of known. done is
+// false if the stored value has changed in the meantime. The caller must then compare again, because two extensions of one
+// checkpoint can contradict each other.
 func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
 	c proof.Checkpoint) (done bool, _ error) {
 	next := largestCheckpoint{s, l.signers.Sum()}
@@ -80,8 +80,8 @@ func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known lar
 	return l.cache.compareAndSwap(ctx, Logs, keyOf(c.Origin), before, next)
 }
 
-// knownSize returns the size of the stored checkpoint of the country's current log, or 0. It is only a hint for a node, so it
-// ignores errors: advance reports them.
+// knownSize returns the size of the stored checkpoint of the country's current log, or 0. The size is only a hint for the node,
+// so errors are ignored here; checkCheckpoint reports them.
 func (s countryStore) knownSize() int64 {
 	var log rollback.CurrentLog
 	var known largestCheckpoint
@@ -114,8 +114,8 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	return k.Size > c.Size, l.checkConsistency(ctx, k, c, "this resolver")
 }
 
-// checkConsistency verifies that two signed checkpoints belong to one log. source says who
-// holds other, for the error message.
+// checkConsistency verifies that two signed checkpoints belong to one log. source names the party that holds other, for the error
+// message.
 func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := l.compareCheckpoints(ctx, other, c)
 	if err == nil || isMisbehaviour(err) {
@@ -130,8 +130,8 @@ func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint
 		source, c.Origin, other.Size, c.Size, err)
 }
 
-// diagnose returns a more precise error for a bundle that proof.Verify has refused. The first error can mislead: a forked
-// log usually fails for lack of cosignatures, and a lagging node looks as if it hid a change.
+// diagnose returns a more precise error for a bundle that proof.Verify has rejected. The first error can mislead: a forked log
+// usually fails for lack of cosignatures, and a lagging node looks as if it hid a change.
 func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) error {
 	c, err := s.Open(l.signers)
 	if err != nil {
@@ -167,8 +167,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
 
-// unknownSigner returns the error for a checkpoint that no trusted key has signed. After a restore, a registry starts a log
-// with a higher epoch, and the trust file or root zone lists that log only later. That gap counts as an outage.
+// unknownSigner returns the error for a checkpoint that no trusted key has signed. After a restore, a registry starts a log with
+// a higher timeline number, and the trust file or root zone lists that log only later. That gap is treated as an outage.
 func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind() // triggers a refresh of the root zone, the signed list of all countries' keys
@@ -176,13 +176,13 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	refusal = cause.UntrustedLog.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
 		"get the new trust file from the operator)", refusal)
 
-	// Assume a restore if one of the country's trusted logs has the same host, and all of them have lower epochs.
-	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
+	// Assume a restore if one of the country's trusted logs has the same host, and all of them have lower timeline numbers.
+	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // cannot fail: verification has already parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
-	_, epoch := proof.SplitOrigin(c.Origin)
+	_, timeline := proof.SplitOrigin(c.Origin)
 	restored := false
 	for _, log := range l.signers.Logs() {
-		if _, known := proof.SplitOrigin(log.Origin); log.Country == l.country && known >= epoch {
+		if _, known := proof.SplitOrigin(log.Origin); log.Country == l.country && known >= timeline {
 			return refusal
 		}
 		restored = restored || log.Country == l.country && strings.HasPrefix(log.Origin, host+"/")

@@ -25,7 +25,7 @@ import (
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		grow  int         // entries on the forked branch; the honest one gets 300
-		epoch uint64      // of the forked branch
+		epoch uint64      // timeline number of the forked branch
 		claim audit.Claim // what the evidence must prove
 	}{
 		"two checkpoints of one size":    {grow: 300, epoch: 1, claim: audit.Fork},
@@ -64,8 +64,7 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	}
 }
 
-// Tiles are the unsigned hashes that connect two checkpoints. Wrong ones fail the lookup, but prove nothing against the
-// log.
+// Tiles are the unsigned hashes that connect two checkpoints. Wrong tiles fail the lookup, but are not evidence against the log.
 func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Vault)
@@ -91,7 +90,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.advance(DefaultRefresh)
 		f.restart()
 
-		// It serves an older map, then a rewritten history, and then logs the old acceptance again.
+		// The registry serves an older map, then a rewritten history, and then logs the old acceptance again.
 		f.TakeMap(backup)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "hides a change")
@@ -105,7 +104,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
 
-		// It restores a backup under a new log. Even once that log is trusted, the strand stays withheld.
+		// The registry restores a backup and starts a new log. Even once that log is trusted, the strand stays withheld.
 		backup.Origin = f.Origin + "/2"
 		backup.Epoch = 2
 		f.node.Show(backup.Seal())
@@ -148,7 +147,7 @@ func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 		newer := f.publish()
 		f.mustResolve(f.Alice)
 
-		// The node serves older bundles. Once catchesUp is set, it serves a current one if the resolver insists.
+		// The node serves older bundles. Once catchesUp is set, it serves a current bundle for linearizable reads.
 		var catchesUp atomic.Bool
 		getsCurrent := func(r *http.Request) bool {
 			insists := r.FormValue(wire.ParamConsistency) != ""
@@ -172,7 +171,8 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	_, one := f.addWitness("one")
 	_, two := f.addWitness("two")
 
-	// While witness one is down, witness two can neither frame the log nor cover for it.
+	// While witness one is down, witness two can neither incriminate the log with a foreign checkpoint, nor satisfy the check by
+	// claiming to have none.
 	one.Fail(registry.Unavailable)
 	two.Show(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")
@@ -189,7 +189,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.publish()
 	f.mustResolve(f.Vault)
 
-	// The witness has seen another branch than the one that the node serves.
+	// The witness has seen a different branch from the one that the node serves.
 	public.Accept(false)
 	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
@@ -203,7 +203,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")
 }
 
-// Either of two witnesses is a quorum. Neither serves checkpoints: they answer 404 until they go down.
+// Either of two witnesses is a quorum. Neither serves checkpoints: they respond with 404 until the test shuts them down.
 func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)

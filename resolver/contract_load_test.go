@@ -11,9 +11,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// These scenarios check the rows of the contract about load: a resolver never multiplies it, and does not hold its callers in an outage.
+// These scenarios check the availability contract's guarantees about load: a resolver never amplifies load, and does not block
+// its callers during an outage.
 
-// startCounted is startWarm for a scenario that compares requests with lookups. So it has no polls, and no second country.
+// startCounted is like startWarm, for a scenario that compares the numbers of requests and lookups. It disables log polling and
+// the second country, and resets the traffic counters.
 func (r *run) startCounted() {
 	r.follow = false
 	r.foreignProvider = false
@@ -26,7 +28,7 @@ func pausedRegistry(r *run) {
 	r.pauseAndRecover(pick(r.random, 1, 2, 2, 3))
 }
 
-// With a single long queue, most responses stay quick, so the requests in that queue look lost.
+// When only one node has a long queue, most responses stay fast, so the resolver may mistake the queued requests for lost ones.
 func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()
@@ -39,7 +41,8 @@ func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
 	})
 }
 
-// One node gets all lookups, and the log grows during each. The tiles for the consistency proofs must leave it room to catch up.
+// One node gets all lookups, and the log grows during each lookup. The tile requests for consistency proofs must leave the node
+// enough capacity to work off its backlog.
 func TestRegistryRecoversAfterPauseOfAllNodes(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()
@@ -53,14 +56,14 @@ func TestRegistryRecoversAfterPauseOfAllNodes(t *testing.T) {
 
 func (r *run) pauseAndRecover(nodes int) {
 	const (
-		throughput = 4 // of one node
+		throughput = 4 // requests per second at one node
 		before     = 2 * time.Second
 		pause      = 8 * time.Second
 		recovery   = 50 * time.Second
 	)
 	r.startCounted()
 
-	// Only a balancer of requests spreads one resolver's lookups evenly. Otherwise one node may get all of them.
+	// Only a per-request load balancer spreads one resolver's lookups evenly. Otherwise one node may get all of them.
 	rate := 0.75 * throughput
 	if r.topology == requestBalancer {
 		rate *= 3
@@ -92,7 +95,8 @@ func unevenResponses(r *run) []call {
 		return calls
 	}
 
-	// One response always arrives within the timeout. Two may not, and a lookup needs two if the stored checkpoint changes meanwhile.
+	// A single response always arrives within the timeout, but two in a row may not. A lookup needs two if the stored checkpoint
+	// changes while it runs.
 	for _, c := range failed(calls) {
 		timedOut := c.took >= resolver.DefaultTimeout
 		neededTiles := strings.Contains(c.err.Error(), "this resolver has a checkpoint")
@@ -103,8 +107,9 @@ func unevenResponses(r *run) []call {
 	return calls
 }
 
-// checkUnevenResults checks that a resolver does not keep the load low by failing its callers. The shares are those of all seeds
-// together, since one seed may be unlucky: 2 s without any response open the server's breaker, and only a quarter of its probes succeed.
+// checkUnevenResults checks that a resolver does not keep the load low by failing its callers. It measures failure rates over all
+// seeds together, since one seed may be unlucky: 2 s without any response open the server's circuit breaker, and only a quarter
+// of its probes succeed.
 func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 	mayFailPercent := map[frontEnd]int{
 		httpServer: 70, // its deadline of 3 s leaves time for 40 to 45% of the responses
@@ -124,7 +129,7 @@ func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 // slowResponse is longer than a server's idle timeout and its deadline.
 const slowResponse = 4 * time.Second
 
-// startSlow starts a server whose registry then becomes slow.
+// startSlow starts a resolver server, and then makes the registry's responses slow.
 func (r *run) startSlow() {
 	r.frontEnd = httpServer
 	r.startCounted()
@@ -144,7 +149,7 @@ func busySlowRegistry(r *run) {
 	r.startSlow()
 	r.wantResults(r.load(20*time.Second, time.Minute), time.Minute)
 
-	// By now the resolver has measured the registry.
+	// By now the resolver has learned the registry's response time.
 	r.network.takeTraffic()
 	calls := r.load(60*time.Second, time.Minute)
 	r.wantResults(calls, 15*time.Second)
@@ -156,7 +161,8 @@ func busySlowRegistry(r *run) {
 	}
 }
 
-// The slow spell uses up the budget for attempts at other nodes, and the few lookups after it earn no token.
+// The slow period uses up the retry budget for attempts at other nodes, and the few lookups after it do not refill it. The
+// resolver must still fail over when a node hangs.
 func TestFailoverAfterSlowSpell(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()
@@ -187,7 +193,7 @@ func TestTimeoutNamesItsLimitAndSetting(t *testing.T) {
 		r.startCounted()
 		r.network.schedule(frozen, "xz", forever)
 
-		// After the first timeout, the next request waits longer than its caller.
+		// After the first timeout, the idle timeout grows, so the second lookup hits the caller's deadline instead.
 		for _, want := range []string{"silent for 2s (this resolver's setting 'node-timeout' is 2s)", "setting 'deadline' is 3s"} {
 			if c := r.lookUpWithRetries(r.take(1), 0); c.err == nil || !strings.Contains(c.err.Error(), want) {
 				t.Errorf("got the error %v, want one with %q", c.err, want)
@@ -203,7 +209,7 @@ func halfQuota(r *run) {
 		lasts = 30 * time.Second
 	)
 	r.startCounted()
-	time.Sleep(pick(r.random, 0, 45*time.Second)) // then the shared check of the zone becomes due under the limit
+	time.Sleep(pick(r.random, 0, 45*time.Second)) // after 45 s, the shared zone check falls due during the rate limit
 	r.network.setQuota(rate / 2)
 
 	calls := r.uncachedLoad(rate, lasts)
@@ -226,7 +232,7 @@ func halfQuota(r *run) {
 	}
 }
 
-// A moment's limit must not fail a burst of lookups, although their retries need tokens.
+// A brief rate limit must not fail a burst of lookups, even though their retries draw on the retry budget.
 func TestBurstOutlastsBriefRateLimit(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()
@@ -241,7 +247,8 @@ func TestBurstOutlastsBriefRateLimit(t *testing.T) {
 	})
 }
 
-// The list is not retried. Its rows wait for the quota inside the resolver.
+// listThroughRateLimit resolves a batch against a rate-limited registry. The caller does not retry, so the lookups must wait for
+// quota inside the resolver.
 func listThroughRateLimit(r *run) {
 	r.frontEnd = pick(r.random, httpServer, command)
 	r.startCounted()
@@ -268,7 +275,7 @@ func hungRegistry(r *run) {
 
 	calls := r.uncachedLoad(rate, lasts-3*time.Second) // later callers may wait for a probe that succeeds
 
-	// The first caller that is rejected at once shows that the outage is confirmed.
+	// Skip to the first caller that was rejected immediately: from then on, the outage is confirmed.
 	for len(calls) > 0 && calls[0].took > 0 {
 		calls = calls[1:]
 	}
@@ -291,7 +298,8 @@ func longRetryAfter(r *run) {
 	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
 }
 
-// A server starts the breaker's probe in the background, so no caller ends its wait. In the Go package, the caller has no deadline.
+// Nothing cancels the wait for a long Retry-After from outside: a server runs the circuit breaker's probe in the background, and
+// the Go package's caller has no deadline. The resolver must still recover soon after the 429 responses stop.
 func TestLongRetryAfterEndsWithTheRefusals(t *testing.T) {
 	t.Parallel()
 	resolver.PrepareCoders()
@@ -307,8 +315,8 @@ func TestLongRetryAfterEndsWithTheRefusals(t *testing.T) {
 	}
 }
 
-// refuseBriefly lets a proxy refuse all requests for a while, and ask for a pause of so many seconds. The callers' results have
-// expired, so a server can serve them as stale.
+// refuseBriefly makes a proxy reject all requests for 20 s, with a Retry-After of retryAfter seconds. The callers' cached results
+// have expired, so a server can serve them as stale.
 func (r *run) refuseBriefly(retryAfter int) {
 	const lasts = 20 * time.Second
 	r.start()

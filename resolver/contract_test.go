@@ -27,7 +27,7 @@ func TestContract(t *testing.T) {
 
 const scenarioCount = 18
 
-// checkContract runs consecutive seeds. Any scenarioCount of them have each scenario.
+// checkContract runs the simulation for consecutive seeds. Any scenarioCount consecutive seeds cover every scenario.
 func checkContract(t *testing.T, first, seeds uint64) {
 	var besideHungNode []call
 	uneven := map[frontEnd][]call{}
@@ -82,7 +82,7 @@ func (r *run) loseRequest(n int) {
 	r.network.add(fault{kind: kind, from: time.Now(), until: time.Now().Add(forever), nth: 1 + r.random.IntN(n)})
 }
 
-// wantLoss checks that the run has sent enough requests for loseRequest to strike.
+// wantLoss checks that the fault from loseRequest was triggered, which needs enough requests.
 func (r *run) wantLoss() {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
@@ -95,7 +95,7 @@ func lostRequest(r *run) {
 	r.topology = pick(r.random, oneURL...)
 	r.startWarm()
 	r.idle()
-	time.Sleep(pick(r.random, 0, resolver.DefaultRefresh)) // after that, the shared check of the zone is due
+	time.Sleep(pick(r.random, 0, resolver.DefaultRefresh)) // after DefaultRefresh, the shared zone check is due
 
 	switch {
 	case r.workload != afterPause:
@@ -109,7 +109,8 @@ func lostRequest(r *run) {
 	r.wantLoss()
 }
 
-// The first contact has most of the shared steps. Its own round trips, up to nine for each country, add to the limit.
+// lostRequestAtFirstContact loses a request during the first contact with a country, when most shared steps run. The time limit
+// allows for the first contact's own round trips, up to nine per country.
 func lostRequestAtFirstContact(r *run) {
 	r.topology = pick(r.random, oneURL...)
 	r.start()
@@ -157,7 +158,7 @@ func transientFaults(r *run) {
 	r.wantRecovery(end)
 }
 
-// The longer outages reach the breaker's longest pause.
+// endedOutage checks the recovery after an outage. The longer outages drive the circuit breaker to its maximum backoff.
 func endedOutage(r *run) {
 	r.startWarm()
 	lasts := between(r.random, 5*time.Second, 2*time.Minute)
@@ -174,7 +175,7 @@ func endedOutage(r *run) {
 	r.wantRecovery(end)
 }
 
-// wantRecovery expects that callers need no retry, 25 s or more after the end of the faults.
+// wantRecovery checks that lookups succeed without retries from 25 s after end, the time at which the faults stopped.
 func (r *run) wantRecovery(end time.Time) {
 	r.Helper()
 	time.Sleep(time.Until(end.Add(25 * time.Second)))
@@ -188,7 +189,8 @@ func (r *run) wantRecovery(end time.Time) {
 	}
 }
 
-// The list also has passports of xa, which never recovers. But if the provider is in xa, the outage strikes there.
+// listThroughOutage resolves a long list while country xz has a brief outage. The list also has passports from country xa, which
+// never recovers. If the provider is in xa, the brief outage hits xa instead.
 func listThroughOutage(r *run) {
 	const retry = 30 * time.Second
 	r.frontEnd = httpServer
@@ -244,11 +246,12 @@ func newAddress(r *run) {
 	r.wantResults(r.load(5*time.Second, time.Minute), time.Minute)
 }
 
-// Without a fault, the resolver abandons a request only if a hedge has made it needless.
+// slowNodes checks that slow but healthy nodes cause few extra requests. Without a fault, the resolver abandons a request only if
+// a hedged request has already succeeded.
 func slowNodes(r *run) {
 	burst := 15
 	if r.foreignProvider {
-		burst += 10 // each country has its own two budgets
+		burst += 10 // the provider's country has its own two budgets
 	}
 	r.workload = pick(r.random, steady, mixed)
 	r.startWarm()
@@ -267,7 +270,8 @@ func slowNodes(r *run) {
 	}
 }
 
-// After 40 s of an outage, each pause lasts about 10 s or more.
+// unreachableCountry checks that only a few probes reach a country that is down. After 40 s of outage, each backoff lasts about
+// 10 s or more.
 func unreachableCountry(r *run) {
 	const (
 		probes           = 4
@@ -290,7 +294,8 @@ func unreachableCountry(r *run) {
 	}
 }
 
-// Faults that always end can hide a stuck state. Here one stays, while two nodes are healthy.
+// permanentFault gives one node a fault that never ends, while two nodes stay healthy. Temporary faults alone could hide a
+// resolver that is stuck on the faulty node.
 func permanentFault(r *run) {
 	kind := pick(r.random, faultKinds...)
 	if kind == rateLimit { // a resolver does not reconnect to evade a rate limit, so it needs another way to the healthy nodes

@@ -32,8 +32,8 @@ const checksumMember = `,"crc32":"`
 // withChecksum adds the checksum field to a non-empty JSON object.
 func withChecksum(object []byte) []byte { return closeWithChecksum(object[:len(object)-1]) }
 
-// closeWithChecksum takes a JSON object without its closing brace. It appends a checksum of that text, and closes the
-// object.
+// closeWithChecksum appends a checksum field and the closing brace to a JSON object that lacks its closing brace. The checksum
+// covers open.
 func closeWithChecksum(open []byte) []byte {
 	return fmt.Appendf(bytes.Clone(open), `%s%08x"}`, checksumMember, crc32.ChecksumIEEE(open))
 }
@@ -52,10 +52,10 @@ func decodeStored(raw []byte, v any) error {
 	return nil
 }
 
-// Check reads the values that all look-ups in a country need: checkpoints, evidence of forks, and the numbers of log entries
-// that were proved for the country's policy and for the root zone (their "counts"). It returns an *Error of kind CacheFailed
-// that names the first value that is damaged or cannot be read. It reads about five small files for each country, and changes
-// nothing. A server calls it to tell whether it is ready.
+// Check verifies that the values which every lookup in a country needs are readable: checkpoints, evidence of forks, and the
+// proved entry counts of the country's policy and of the root zone. It returns an *Error of kind CacheFailed that names the first
+// damaged or unreadable value. It reads about five small files per country, and changes nothing. A server calls it for its
+// readiness check.
 func (d Dir) Check() error {
 	s := countryStore{of: &store{cache: d}}
 	err := d.each(Evidence, func(k Key) error {
@@ -69,7 +69,7 @@ func (d Dir) Check() error {
 }
 
 // checkLog validates a value in Logs, which has one of three types. For a rollback.CurrentLog, it also validates the country's
-// counts of zone and policy.
+// stored entry counts for the root zone and the policy.
 func (s countryStore) checkLog(k Key) error {
 	var value struct {
 		largestCheckpoint

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Damage must neither be blamed on the registry nor be dropped: the value may be all that would show a rollback.
+// A corrupt cache file must not be blamed on the registry. It must not be deleted either, since it may be the only record that
+// would reveal a rollback.
 func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 	t.Parallel()
 	cut := func(raw []byte) []byte { return append([]byte{}, raw[:len(raw)/2]...) }
@@ -76,7 +77,8 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 	}
 }
 
-// The cache remembers to which country a passport has moved. If it ignored damage there, the old country could answer again.
+// The cache stores the country that a passport has moved to. If the resolver ignored a corrupt value there, it would trust the
+// old country's response again.
 func TestCorruptHomeCountryFailsLookup(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())

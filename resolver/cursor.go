@@ -14,22 +14,24 @@ import (
 )
 
 // Cursor is a position in the log of each followed country: see Resolver.Changes. It is valid at any resolver that trusts the
-// same keys. The zero Cursor lies before all logs. A Cursor is immutable.
+// same keys. The zero Cursor precedes all log entries. A Cursor is immutable.
 type Cursor struct {
 	marks map[registry.Country]logMark
 }
 
-// logMark is the point up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
+// logPosition is the point up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
 type logMark struct {
 	Log     logIdentity
 	Size    int64
-	Content follow.Fingerprint // of the log at Size; its time orders the marks of different logs
+	Content follow.Fingerprint // of the log at Size; its timestamp orders positions in different logs
 }
 
-// logIdentity stands for a log, and the keys and root zone that verify it. If it differs, any answer may differ.
+// logIdentity is a hash of a log's origin, and of the keys and root zone that verify the log. If it changes, any answer may have
+// changed.
 type logIdentity [8]byte
 
-// identityOf ignores the comments and addresses in a trust file, in which the resolvers behind one load balancer may differ.
+// identityOf returns the logIdentity of a log. It ignores the trust file's comments and addresses, which may differ between the
+// resolvers behind one load balancer.
 func identityOf(origin string, reg Registry) logIdentity {
 	keys := reg.Signers.KeysSum()
 	sum := sha256.Sum256(fmt.Appendf(keys[:], "%s\n%s", reg.trustVersion().zone.Text(), origin))
@@ -44,11 +46,11 @@ type cursorEntry struct {
 
 const cursorFormat = 1
 
-// String returns the text for ParseCursor, which is safe in a URL. It has 35 characters for each country.
+// String returns the cursor's URL-safe text form, which ParseCursor accepts. It uses 35 characters per country.
 func (c Cursor) String() string {
 	raw := []byte{cursorFormat}
 	for _, country := range slices.Sorted(maps.Keys(c.marks)) {
-		raw, _ = binary.Append(raw, binary.BigEndian, cursorEntry{[2]byte([]byte(country)), c.marks[country]}) // its size is fixed
+		raw, _ = binary.Append(raw, binary.BigEndian, cursorEntry{[2]byte([]byte(country)), c.marks[country]}) // cannot fail: fixed size
 	}
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw)))
 }
@@ -68,7 +70,7 @@ func ParseCursor(text string) (Cursor, error) {
 		}
 	}
 
-	// Encoding it again checks all that the steps above have skipped, and the checksum.
+	// Re-encoding the cursor verifies the checksum, and detects every error that was ignored above.
 	if c.String() != text {
 		return Cursor{}, errorf(Invalid, "%.24q is not a whole cursor of a resolver's changes: send the last one unchanged, "+
 			"or start again without one", text)

@@ -81,7 +81,7 @@ const (
 	nextFile = ".next" // temporary file for an answer; written while the lock is held
 )
 
-// sweep deletes the expired answers in a directory that the caller has locked. It runs at most once in LongestStale: the
+// sweep deletes the expired answers in a directory that the caller has locked. It runs at most once per LongestStale: the
 // modification time of the lock file records the last run.
 func sweep(dir string) {
 	old := func(name string) bool {

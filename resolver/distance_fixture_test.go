@@ -20,15 +20,16 @@ import (
 
 const roundTrip = 300 * time.Millisecond
 
-// distant is a fixture on synctest's clock, whose servers are a roundTrip away. Its resolver has the options of a server.
+// distant is a fixture that runs on synctest's clock, with a latency of roundTrip to every server. Its resolver uses the same
+// options as a resolver server.
 type distant struct {
 	*fixture
 	nodes []string
-	zone  *Zone // of the next resolver; may be nil
+	zone  *Zone // root zone for the next resolver that is created; may be nil
 
 	mu       sync.Mutex
-	hosts    map[string]http.Handler // a host without a handler is silent
-	requests []string                // their URLs
+	hosts    map[string]http.Handler // a host without a handler never responds
+	requests []string                // URLs of the requests sent
 }
 
 func atDistance(t *testing.T, test func(*distant)) {
@@ -59,7 +60,7 @@ func (z inZone) Registry(ctx context.Context, country registry.Country) (Registr
 	return reg, err
 }
 
-// newResolver returns another resolver, as a second process would have it.
+// newResolver returns an additional resolver, which simulates a second process.
 func (d *distant) newResolver(options Options) *Resolver {
 	r := New(inZone{rogue.Must(Pinned([]byte(d.trustFile), d.nodes...)), d.zone}, options)
 	d.Cleanup(r.Close)
@@ -87,7 +88,8 @@ func (d *distant) publish() rogue.View {
 	return v
 }
 
-// withConsistencyProof answers as a node of this release does. A plain View is like a node of an earlier one.
+// withConsistencyProof serves v like a node of this release, which adds a consistency proof header. A plain View behaves like a
+// node of an earlier release.
 func withConsistencyProof(v rogue.View) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
@@ -98,10 +100,10 @@ func withConsistencyProof(v rogue.View) http.HandlerFunc {
 	}
 }
 
-// headerPause, in a handler's response, is the pause before each 100 bytes of its body.
+// headerPause is a response header with which a handler asks RoundTrip to pause before each 100 bytes of the body.
 const headerPause = "Test-Pause"
 
-// RoundTrip answers with the state that the host has when the request is sent.
+// RoundTrip computes the response when the request is sent, and delivers it one roundTrip later.
 func (d *distant) RoundTrip(r *http.Request) (*http.Response, error) {
 	d.mu.Lock()
 	d.requests = append(d.requests, r.URL.String())
@@ -157,13 +159,13 @@ func asksFor(id registry.ID) func(*http.Request) bool {
 	return func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(id)) }
 }
 
-// cost is what a step has taken.
+// cost is the time and the requests that the measured steps used.
 type cost struct {
 	took     time.Duration
 	requests []string
 }
 
-// measure runs the steps at the same time.
+// measure runs the steps concurrently, and returns their total cost.
 func (d *distant) measure(steps ...func()) cost {
 	d.mu.Lock()
 	d.requests = nil
@@ -198,7 +200,7 @@ func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
 	}
 }
 
-// lookups returns n steps that each resolve a new passport. It does not publish them.
+// lookups creates n passports, and returns a step that resolves each. The caller must publish the log first.
 func (d *distant) lookups(n int) (steps []func()) {
 	for range n {
 		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}

@@ -1,53 +1,52 @@
-// Package resolver resolves data passports without trusting any node. It is the package that a
-// company imports:
+// Package resolver resolves data passports without trusting any node. It is the package that a company imports:
 //
 //	trust, err := resolver.Pinned(trustFile, "https://registry.example")
 //	r := resolver.New(trust, resolver.Options{Cache: resolver.Dir("/var/lib/shop/dcann")})
 //	passport, err := r.Resolve(ctx, did)
 //
-// Every answer, including an absence, is verified against the registry's signed log. An error has one [Kind], which
-// says what a caller may conclude. The package brings no storage engine, Raft or web server with it.
+// Every answer, including an absence, is verified against the registry's signed log. An error has one [Kind], which says what a
+// caller may conclude. The package does not depend on a storage engine, Raft or a web server.
 //
 // # What a resolver remembers
 //
 // Package proof verifies a single answer. A resolver also compares each answer with earlier ones:
 //
-//   - A checkpoint must be consistent with the largest one seen so far. If it proves a fork, the resolver stores the
-//     evidence and refuses all answers of that log, including cached ones.
-//   - The first checkpoint of a log is compared with those of the witnesses that have a URL in the trust file. This detects
-//     a fork that is shown only to new clients. At least one witness must return a checkpoint or answer that it has none.
-//     Under "quorum none", one must return a checkpoint or all must answer that they have none.
-//   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before.
-//     So a proved withdrawal cannot be rolled back.
-//   - If a restore has lost a proved change, the record is refused (Error.Lost) until its owner has signed it again, or for a
-//     status the registry's operator. If the loss is in a strand or its provider, only that strand is withheld.
-//   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
-//     was seen, the old one is refused, and results say Restarted.
+//   - A checkpoint must be consistent with the largest one seen so far. If it proves a fork, the resolver stores the evidence and
+//     rejects all answers from that log, including cached ones.
+//   - The first checkpoint of a log is compared with those of the witnesses that have a URL in the trust file. This detects a
+//     fork that is shown only to new clients. At least one witness must return a checkpoint or report that it has none. Under
+//     "quorum none", one must return a checkpoint or all must report that they have none.
+//   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before. So a proved withdrawal
+//     cannot be rolled back.
+//   - If a restore has lost a proved change, the record is rejected (Error.Lost) until the change is signed again: by the
+//     record's owner or, for a status, by the registry's operator. If the loss is in a strand or its provider, only that strand
+//     is withheld.
+//   - After a restore, the registry has a log with a new origin, which the trust file must name. Once the resolver has seen the
+//     new log, it rejects the old one, and sets Proof.Restarted in its results.
 //
-// All of this is in a [Cache]. With [Dir] it survives restarts, and several processes can share it. Verified histories stay in
-// memory, in at most 144 MiB, so that a lookup fetches only the new entries of a long one.
+// All of this state is stored in a [Cache]. With [Dir] it survives restarts, and several processes can share it. Verified
+// histories stay in memory, in at most 144 MiB, so that a lookup fetches only the new entries of a long history.
 //
 // # Freshness
 //
-// A result is based on a seal (a signed timestamp) that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
-// and longer only during an outage: then it has Proof.Stale set, and may be as old as Options.MaxStale. An outage
-// is a failure that does not suggest misbehaviour: no response, a response from some other server, a proof that is
-// too old or only lacks cosignatures, or an unknown key before the root zone has been refreshed. An invalid answer
-// evicts the cached one.
+// A result is based on a seal (a signed timestamp) that is at most Options.MaxAge old. It is served from the cache for
+// Options.Refresh, and longer only during an outage: then it has Proof.Stale set, and may be as old as Options.MaxStale. An
+// outage is a failure that does not suggest misbehaviour: no response, a response from some other server, a proof that is too old
+// or only lacks cosignatures, or an unknown key before the root zone has been refreshed. An invalid answer evicts the cached one.
 //
-// For the countries in Options.Follow, the resolver reads the log itself. A change then ends a cached answer within seconds,
-// and an unchanged one lasts up to a day.
+// For the countries in Options.Follow, the resolver reads the log itself. A change then invalidates a cached answer within
+// seconds, and the answer for an unchanged record stays cached for up to a day.
 //
 // # Several countries
 //
-// A passport that has moved is followed to its new country, even after the old one has left a [Federation].
-// A provider in another country is proved there. At most 128 fetches for one country run at a time, and concurrent calls
-// for the same record share one fetch.
+// A passport that has moved is followed to its new country, even after the old one has left a [Federation]. A provider in another
+// country is proved there. At most 128 fetches for one country run at a time, and concurrent calls for the same record share one
+// fetch.
 //
 // # Availability
 //
-// A stalled request is sent again on another connection, and the next node is queried too if a node is slow. docs/guides/lookups.md
-// states what callers can rely on.
+// A stalled request is sent again on another connection, and the next node is queried too if a node is slow.
+// docs/guides/lookups.md states what callers can rely on.
 //
 // To read the code, start at Resolver.Find. DESIGN.md in this directory maps its parts.
 package resolver

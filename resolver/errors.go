@@ -20,7 +20,7 @@ type Kind string
 // Each error of Resolve has one of these kinds. Only Absent, Gone and Moved are proved facts about the record.
 const (
 	Invalid      Kind = "invalid"      // the text is not a valid identifier
-	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
+	Untrusted    Kind = "untrusted"    // the Trust has no registry for the identifier's country
 	Suspended    Kind = "suspended"    // its country is suspended from the federation, or has left it
 	Unreachable  Kind = "unreachable"  // an outage: no node responded, or witness signatures are missing; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
@@ -62,7 +62,7 @@ type Error struct {
 	// not include it.
 	RequestID string
 
-	partial     bool // the country has proved the record, and only a provider's proof has failed
+	partial     bool // the record was proved, and only a provider's proof failed
 	rateLimited bool // the node's rate limit was refusing requests
 	cause       error
 }
@@ -72,11 +72,11 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// CauseCode returns a stable code that says why the lookup has failed, such as "timeout" or "no-leader", or "". The list of codes
-// is open, and a missing code promises nothing.
+// CauseCode returns a stable code for the cause of the failure, such as "timeout" or "no-leader", or "" if none is known. More
+// codes may be added, so callers must not draw conclusions from a missing code.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
-// As exposes the error's cause to this module. It matches no other target.
+// As lets errors.As reach the error's cause, for use within this module. It matches no other target.
 func (e *Error) As(target any) bool { return cause.As(e.cause, target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
@@ -91,7 +91,7 @@ const diskFullRetryAfter = 10 * time.Second
 
 // Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	// The detail of a CacheFailed has paths, which a server hides only for the kind Internal.
+	// A CacheFailed detail contains file paths, which a server hides only for the kind Internal. So replace the detail.
 	if why := cause.Of(e); e.Kind == CacheFailed && (why == cause.DiskFull || why == cause.DiskQuota) {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: diskFullRetryAfter, Cause: e.cause,
 			Detail: "the resolver's disk is full, so it cannot store new proofs: try again later, or use another resolver"}
@@ -111,8 +111,8 @@ func errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.Among(args...)}
 }
 
-// classify converts an error of a lower package to an *Error. A node's claim that a record is unknown or gone has no proof,
-// so it becomes Unverifiable.
+// classify converts an error from a lower-level package to an *Error. A node's claim that a record is unknown or gone has no
+// proof, so it becomes Unverifiable.
 func classify(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e

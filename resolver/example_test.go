@@ -47,7 +47,7 @@ func Example() {
 	// grant-1 [grant]
 }
 
-// The kind of an error tells a proved fact from a temporary failure. Here Alice has deactivated her passport.
+// An error's kind distinguishes a proved fact from a temporary failure. Here Alice has deactivated her passport.
 func ExampleKind() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()
@@ -66,7 +66,7 @@ func ExampleKind() {
 	// Output: proved: stop using this passport
 }
 
-// With a cache on disk, a registry cannot show another history after the company's program was restarted.
+// With a cache on disk, the resolver detects a forked history even after the company's program has restarted.
 func ExampleDir() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()

@@ -2,20 +2,20 @@ package resolver
 
 import "fmt"
 
-// This file has what the simulation needs from inside the package.
+// This file exports the internals that the simulation in package resolver_test needs.
 
 var WithConsistencyProof = withConsistencyProof
 
-// InZone adds a root zone that never changes.
+// InZone wraps t with a root zone that never changes.
 func InZone(t Trust) Trust { return inZone{t, &Zone{Behind: func() {}}} }
 
-// PrepareCoders must run outside synctest, so that the channels of the shared coders belong to no bubble.
+// InitZstdCoders creates the shared zstd coders. Call it outside synctest, so that their channels belong to no bubble.
 func PrepareCoders() {
 	encoder, _ := coders()
 	encoder.EncodeAll([]byte("any text"), nil)
 }
 
-// Leftovers lists the flights and slots that are still in use.
+// LeakedResources describes the fetches, shared steps and concurrency slots that are still in use.
 func (r *Resolver) Leftovers() (all []string) {
 	if n := r.answers.flights.Len() + r.answers.fresh.Len(); n > 0 {
 		all = append(all, fmt.Sprint(n, " fetches"))

@@ -88,7 +88,7 @@ func breakerFailure(e *Error, began time.Time, throttled bool) (failure transpor
 	return failure
 }
 
-// admissionError converts the error of Breaker.Admit.
+// admissionError converts an error from Breaker.Admit to an *Error.
 func admissionError(country registry.Country, err error) *Error {
 	r, rejected := errors.AsType[*transport.Rejection](err)
 	if !rejected {
@@ -100,7 +100,7 @@ func admissionError(country registry.Country, err error) *Error {
 	return e
 }
 
-// timeoutf returns the error of an outage. Its cause is a timeout, unless an argument has a more specific one.
+// timeoutf returns an Unreachable error. Its cause is a timeout, unless one of args has a more specific cause.
 func timeoutf(format string, args ...any) *Error {
 	return errorf(Unreachable, "%v", cause.Timeout.Errorf(format, args...))
 }
@@ -123,7 +123,7 @@ func (f *fetcher) unfinishedError(country registry.Country, reg Registry) *Error
 	return timeoutError(country)
 }
 
-// waitError converts the error of Flight.Wait.
+// waitError converts flight.ErrUnfinished to a timeout error, and returns any other error unchanged.
 func waitError(country registry.Country, err error) error {
 	if errors.Is(err, flight.ErrUnfinished) {
 		return timeoutError(country)

@@ -41,9 +41,9 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server.
-// Country xz answers with *node, and is down if that is nil. Country xa hangs. requests counts the requests to both, without
-// the hedges to xa: their number depends on the order of timers that fire at the same instant.
+// withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server. Country xz is served
+// by *node, and is down if that is nil. Country xa hangs. requests counts the requests to both, except the hedged requests to xa:
+// their number depends on the order of timers that fire at the same instant.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 
@@ -58,7 +58,7 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 		other.Origin = "other.example/xa"
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.Key(), other.Key())))
 
-		var hung sync.Map // by URL
+		var hung sync.Map // URLs already requested from xa
 		f.resolver = New(trust, Options{
 			Cache:    NewMemory(10),
 			Backoff:  true,
@@ -96,7 +96,7 @@ func TestCallersShareOneFetch(t *testing.T) {
 			f.Errorf("caller with a short deadline: got %v, want %v", err, Unreachable)
 		}
 
-		// The fetch goes on for the other callers. Each gets a copy of the result, which it may change.
+		// The fetch continues for the other callers. Each gets its own copy of the result, which it may modify.
 		var all sync.WaitGroup
 		for range 50 {
 			all.Go(func() { f.mustResolve(f.Alice).Strands[0].Endpoint[0] = "each has its own" })
@@ -109,7 +109,8 @@ func TestCallersShareOneFetch(t *testing.T) {
 	})
 }
 
-// A fetch can end long after it has verified its answer, as when it waits for a hedged attempt at another node.
+// A fetch can end long after it has verified its answer, for example when it waits for a hedged attempt at another node. A caller
+// that joins it then must not get an older record than an earlier call returned.
 func TestJoinedFetchDoesNotRollBackRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		var delayed atomic.Bool
@@ -119,7 +120,7 @@ func TestJoinedFetchDoesNotRollBackRecord(t *testing.T) {
 			}
 		}
 		go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
-		time.Sleep(time.Second) // of synctest's clock
+		time.Sleep(time.Second) // virtual time
 		synctest.Wait()
 
 		f.Update()
@@ -236,7 +237,8 @@ func (c watchedCache) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	return err
 }
 
-// A gate that finds an answer of a restored registry asks again at once, with Query.Since. The breaker must not refuse that.
+// When a gate sees an answer from a restored registry, it immediately repeats the lookup with Query.Since. The circuit breaker
+// must not reject that second lookup.
 func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		isOpen := func() bool { return f.resolver.answers.fetcher.transportOf("xz").Breaker.IsOpen() }
@@ -309,21 +311,21 @@ func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 
-		// Pretend that a second policy was proved. That counts only if the country's own log has proved it.
+		// Pretend that a second policy was proved. That matters only if it was proved in the same country's log.
 		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.mustResolve(f.Vault)
 		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 
-		// The node of xz answers from a log of xa.
+		// The node of xz responds with a proof from xa's log.
 		f.Origin = "other.example/xa"
 		*node = f.Seal()
 		f.wantError(unknownID("xz", 1), Unverifiable, "not a log of country xz")
 	})
 }
 
-// The node keeps serving the proof from the start of the test. Refusing it as too old must leave the cached answer
-// usable.
+// The node keeps serving the proof from the start of the test. When the resolver rejects that proof as too old, the cached answer
+// must stay usable.
 func TestOutdatedProofDoesNotEvictCachedAnswer(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		f.wantEndpoint(endpoint)
@@ -355,10 +357,10 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 // To bound memory, only one of four concurrent fetches may continue past its second large page.
 func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-		var asked sync.Map // a request and its hedges count once
+		var asked sync.Map // counts a request and its hedged copies as one
 		var requests atomic.Int64
 
-		// The node serves large pages, each of which promises another.
+		// The node serves large pages, and each announces a further page.
 		*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			if _, again := asked.LoadOrStore(r.URL.String(), true); !again {
 				requests.Add(1)
@@ -392,7 +394,7 @@ func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
 	})
 }
 
-// withoutXA is a Trust whose country xa has left.
+// withoutXA is a Trust in which country xa has left the federation.
 type withoutXA struct{ Trust }
 
 func (w withoutXA) Registry(ctx context.Context, c registry.Country) (Registry, error) {
@@ -404,7 +406,8 @@ func (w withoutXA) Registry(ctx context.Context, c registry.Country) (Registry, 
 
 func (withoutXA) Remaining(registry.Country) []registry.Country { return []registry.Country{"xz"} }
 
-// A passport of a country that has left is searched for in the remaining countries.
+// If a passport's country has left the federation, the resolver searches the remaining countries. These searches are
+// rate-limited.
 func TestSearchesHaveABudget(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		f.resolver.trust = withoutXA{f.resolver.trust}
@@ -418,7 +421,7 @@ func TestSearchesHaveABudget(t *testing.T) {
 			f.Errorf("over budget: got RetryAfter %s, %d requests; want 1m, none", e.RetryAfter, requests.Load())
 		}
 
-		// A lookup with a hint needs no budget, and the next minute has a new one.
+		// A lookup with a hint is exempt from the rate limit, and the budget resets in the next minute.
 		f.wantQueryError(Query{Hint: "xz"}, unknownID("xa", 2), Unreachable, "did not answer")
 		time.Sleep(time.Minute)
 		f.wantError(unknownID("xa", 3), Unreachable, "did not answer")

@@ -36,33 +36,32 @@ type Query struct {
 	// Outside a Batch, a proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
-	// Linearizable is Fresh, and also includes every write that the registries had acknowledged before the call. A node waits
-	// until the writes that the result depends on are published, which takes up to a second after such a write. If they are
-	// not published in time, the error's kind is Stale.
+	// Linearizable implies Fresh, and also makes the result include every write that the registries had acknowledged before the
+	// call. A node waits until the writes that the result depends on are published, which takes up to a second after such a
+	// write. If they are not published in time, the error's kind is Stale.
 	Linearizable bool
 
-	// Late replaces that error by the result of Fresh. It is then called with the country that was late, possibly from several
-	// goroutines. It may be nil.
+	// Late, if not nil, makes a Linearizable lookup fall back to a Fresh result instead of failing when writes are not published
+	// in time. It is then called with the country that was late, possibly from several goroutines.
 	Late func(registry.Country)
 
 	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
 	// passport's strands (its pointers to vaults) at these providers have no endpoints then.
 	RecordOnly bool
 
-	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has
-	// left the federation, and is then asked first. A wrong hint changes no result.
+	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has left
+	// the federation; the hinted country is then queried first. A wrong hint does not change the result.
 	Hint registry.Country
 
-	// Miss lets a server rate-limit its clients.
-	// It is called on a cache miss, before a registry is asked. If it returns an error, Find returns that error unchanged.
-	// It may be nil.
+	// Miss lets a server rate-limit its clients. It is called on a cache miss, before a registry is queried. If it returns an
+	// error, Find returns that error unchanged. It may be nil.
 	Miss func(registry.Country) error
 
 	// Stamp receives the result's dependencies, like an ETag. Pass it to Resolver.Current to check whether the result
 	// is still current. It may be nil.
 	Stamp *Stamp
 
-	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
+	// Batch is the batch that contains the identifier: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
 	// Silence is an idle timeout. The call gives up, as if its context had ended, when the country's nodes have sent
@@ -76,13 +75,13 @@ type Query struct {
 	// Fresh. It may be nil.
 	Since []byte
 
-	// After asks for Result.Watch. It is the cursor that Resolver.Changes returned last. A cached answer that is older than the
-	// cursor is fetched again. It may be nil.
+	// After, if not nil, makes Find set Result.Watch. Pass the cursor that Resolver.Changes returned last. A cached answer that
+	// is older than the cursor is fetched again.
 	After *Cursor
 
 	byHash bool // for privacy: query by hash, and send the identifier only if the country has the record
 
-	began generation // of the record, when its fetch began
+	began generation // the record's generation (see Forget) when its fetch began
 
 	refetching bool // the first fetch has returned a superseded answer
 	forBatch   bool // this lookup resolves a provider for a record in a Batch
@@ -125,7 +124,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	return a.outcome()
 }
 
-// mismatch wraps an error that arose because the answers of several countries do not fit together.
+// mismatch wraps an error caused by inconsistent answers from several countries.
 type mismatch struct{ error }
 
 // followMoves follows a record's moves to its current country. It starts at the last proved country, so an outage of
@@ -147,7 +146,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 			if country, err = r.search(ctx, id, exMember, err, q, ttl); err != nil {
 				return nil, err
 			}
-		// A source registry's unproved pointer leads to an unknown country.
+		// A source registry has purged the passport, and its unproved pointer names an untrusted country.
 		case sources != nil && errors.Is(err, Untrusted) && sources[len(sources)-1].purged():
 			return nil, r.deadEndError(sources)
 		case err != nil:
@@ -159,7 +158,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 			}
 			sources = append(sources, a)
 			country = a.To
-		case sources == nil && exMember == "": // the usual case: no move since the last look-up
+		case sources == nil && exMember == "": // the usual case: no move since the last lookup
 			return a, nil
 		case a.Status == "" && sources != nil: // the destination proves that it does not have the passport
 			return nil, r.inTransitError(sources, sources[len(sources)-1])
@@ -176,7 +175,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 		"the registries say that it has moved more than %d times, which is over the limit", id, registry.MaxMoves)
 }
 
-// home returns the country in which a record was last proved to live, or else that of its identifier.
+// home returns the country in which a record was last proved to be, or else the country in its identifier.
 func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) {
 	key := keyOf(string(id))
 	known, err := r.store.forCountry("", stamp).Get(Homes, key)
@@ -235,7 +234,8 @@ func (r *Resolver) inTransitError(sources []*answer, last *answer) error {
 			last.ID, last.country, last.To)}}
 }
 
-// closingTimes returns answer.ClosedAt. history is nil after a purge.
+// closingTimes computes answer.ClosedAt: when each country that the passport has left closed its history. history is nil after a
+// purge.
 func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis {
 	if history == nil {
 		return nil
@@ -252,7 +252,7 @@ func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis
 	return times
 }
 
-// transfersOf returns answer.Transfers. history is nil after a purge.
+// transfersOf returns the IDs of the transfer operations in history, for answer.Transfers. history is nil after a purge.
 func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	if history == nil {
 		return nil
@@ -266,10 +266,10 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	return transfers
 }
 
-// closingLog returns the restore epoch of the log in which a source registry closed a passport. That is the newest log
-// that had started by the time of the closing, since an epoch is the time of its restore. It returns the current epoch
-// if the history was purged, or if a wrong clock has put the current epoch in the future.
-func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (epoch uint64) {
+// closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
+// time of its restore, so that is the newest log that had started by the time of the closing. It returns the current timeline
+// number if the history was purged, or if a wrong clock has put that number in the future.
+func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {
 		return present
@@ -283,20 +283,20 @@ func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Repl
 	closed := uint64(history.Lineage().LastMove().Closed)
 	for _, log := range logs {
 		if of, began := proof.SplitOrigin(log.Origin); of == country && began <= closed {
-			epoch = max(epoch, began)
+			timeline = max(timeline, began)
 		}
 	}
-	return epoch
+	return timeline
 }
 
 // history returns the fields of an answer that package rollback needs to check moves.
 func (a *answer) history() rollback.History {
-	_, epoch := proof.SplitOrigin(a.Proof.Origin)
-	return rollback.History{Country: a.country, Epoch: epoch, Head: a.Head,
+	_, timeline := proof.SplitOrigin(a.Proof.Origin)
+	return rollback.History{Country: a.country, Epoch: timeline, Head: a.Head,
 		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 
-// continues checks that a's history extends the history that each source registry had when the passport left it.
+// checkExtends checks that a's history extends the history that each source registry had when the passport left it.
 func (a *answer) continues(sources []*answer) error {
 	for _, source := range sources {
 		switch a.history().Fit(source.history()) {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fixture has a registry that can cheat, one of its nodes, and the resolver under test.
-// The registry starts with the passport Alice, whose one strand (a pointer to her data) is at the provider Vault.
+// fixture holds a registry that can misbehave, one of its nodes, and the resolver under test. The registry starts with the
+// passport Alice, whose one strand (a pointer to her data) is at the provider Vault.
 type fixture struct {
 	*testing.T
 	*rogue.Registry
@@ -57,7 +57,7 @@ func newNode(t *testing.T) *rogue.Node {
 	return n
 }
 
-// restart makes a new resolver on the same cache. It asks these nodes before the fixture's own.
+// restart creates a new resolver on the same cache. It queries the nodes in first before the fixture's own node.
 func (f *fixture) restart(first ...string) {
 	f.resolver = New(rogue.Must(Pinned([]byte(f.trustFile), append(first, f.node.URL)...)), f.options)
 	f.Cleanup(f.resolver.Close)
@@ -82,7 +82,7 @@ func (f *fixture) mustResolve(id registry.ID) *Result {
 	return r
 }
 
-// wantEndpoint expects the endpoint of the passport's strand, or the reason why it has none.
+// wantEndpoint resolves Alice, and checks that want is her strand's endpoint, or the reason why the endpoint is withheld.
 func (f *fixture) wantEndpoint(want string) {
 	f.Helper()
 	if s := f.mustResolve(f.Alice).Strands[0]; strings.Join(s.Endpoint, " ")+string(s.Withheld) != want {
@@ -105,7 +105,8 @@ func (f *fixture) wantFreshError(id registry.ID, kind Kind, text string) *Error 
 	return f.wantQueryError(Query{Fresh: true}, id, kind, text)
 }
 
-// wantQueryError expects that text is the code of the cause, or a part of the message.
+// wantQueryError checks that a lookup with q fails with the given kind, and that text is the error's cause code or a substring of
+// its message.
 func (f *fixture) wantQueryError(q Query, id registry.ID, kind Kind, text string) *Error {
 	f.Helper()
 	r, err := f.resolver.Find(f.Context(), string(id), q)
@@ -141,7 +142,7 @@ func isBundleRequest(r *http.Request) bool { return strings.HasSuffix(r.URL.Path
 
 func isTileRequest(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, wire.PathTiles) }
 
-// respondWith answers every request with this body.
+// respondWith returns a handler that responds to every request with the given media type and body.
 func respondWith(mediaType, text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", mediaType)

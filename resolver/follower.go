@@ -18,7 +18,7 @@ import (
 
 const (
 	pollEvery      = 2 * time.Second
-	followedLeaves = 1 << 20       // the capacity of a country's table
+	followedLeaves = 1 << 20       // the maximum number of leaves in a country's follow.Table
 	backfillTakes  = 2 * pollEvery // timeout of one backfill step, which delays the next poll
 	backfillPause  = time.Minute   // backoff after a failed backfill
 
@@ -37,9 +37,9 @@ type follower struct {
 	cancel  func()                   // ends run
 
 	state  atomic.Pointer[followed]
-	wanted atomic.Int64 // the earliest leaf position that a lookup needs before the table's start; 0 if none
+	wanted atomic.Int64 // the earliest leaf position requested for backfill; 0 if none
 
-	pollStep, backfillStep stepSize // only run uses them
+	pollStep, backfillStep stepSize // used only by the run goroutine
 }
 
 // followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
@@ -50,7 +50,7 @@ type followed struct {
 	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
 
 	proof  Proof     // describes the newest checkpoint whose leaves are all verified
-	mark   logMark   // the same checkpoint, for cursors
+	mark   logMark   // the same checkpoint, as a cursor position
 	polled time.Time // start time of the last complete poll; initially, the follower's start time
 	doubt  bool      // the log may have new leaves since that poll, which are not yet verified
 }
@@ -69,7 +69,7 @@ func (w *follower) start() {
 	w.fetcher.runner.Go(func(context.Context) { w.run(ctx) })
 }
 
-// stop also invalidates the stamps of the answers that the follower has extended.
+// stop ends polling, and invalidates the stamps of the answers whose TTL the follower has extended.
 func (w *follower) stop() {
 	w.cancel()
 	w.fetcher.store.versions[w.slot].Add(1)
@@ -102,7 +102,7 @@ func (w *follower) run(ctx context.Context) {
 			}
 		}
 
-		// A failed backfill has not recovered until it is tried again.
+		// After a failed backfill, report recovery only once the backfill has been retried.
 		if failure != nil || failing && !paused {
 			if report && w.fetcher.options.OnFetch != nil {
 				w.fetcher.options.OnFetch(w.country, failure)
@@ -120,7 +120,7 @@ func (w *follower) run(ctx context.Context) {
 	}
 }
 
-// poll reads the log up to its newest checkpoint, or one step towards it.
+// poll reads the log up to its newest checkpoint, but at most pollStep leaves.
 func (w *follower) poll(ctx context.Context) *Error {
 	reg, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
@@ -141,7 +141,7 @@ func (w *follower) poll(ctx context.Context) *Error {
 	})
 	w.pollStep = step.next(w.fetcher.options.Now().Sub(began), w.fetcher.options.Timeout, failure != nil)
 
-	// If no node responded, cached answers stay extended up to the last complete poll. Any other failure stops all
+	// If no node responded, cached answers keep the TTL extension from the last complete poll. Any other failure cancels all
 	// extensions at once.
 	next := *last
 	if failure != nil {
@@ -213,7 +213,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 		return nil
 	}
 
-	// The smallest step has only the usual timeouts, so that it succeeds wherever a poll does.
+	// The smallest step gets no extra timeout, so that it succeeds on any link on which a poll succeeds.
 	began := time.Now()
 	if step > smallestStep {
 		var cancel func()
@@ -226,7 +226,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	})
 	w.backfillStep = step.next(time.Since(began), backfillTakes, failure != nil)
 
-	if failure != nil && w.backfillStep < step { // the link is slow: the next poll is followed by a smaller step
+	if failure != nil && w.backfillStep < step { // the link is slow: retry with a smaller step after the next poll
 		return nil
 	}
 	if failure != nil {

@@ -2,8 +2,8 @@ package resolver
 
 import "time"
 
-// stepSize is the number of leaves that a follower reads in one round trip. It follows the speed of the link: a step that times
-// out delivers nothing, so repeating it unchanged would stall the follower for ever.
+// stepSize is the number of leaves that a follower reads in one round trip. It adapts to the speed of the network link: a step
+// that times out delivers nothing, so repeating it unchanged would stall the follower forever.
 type stepSize int64
 
 const (
@@ -11,7 +11,7 @@ const (
 	largestStep  = 32 * tileWidth
 )
 
-// next returns the size that follows a step which took so long, and had this time limit.
+// next returns the size of the next step, given how long the last step took, its time limit, and whether it failed.
 func (s stepSize) next(took, limit time.Duration, failed bool) stepSize {
 	switch {
 	case took >= limit:

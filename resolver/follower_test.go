@@ -17,12 +17,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Package state has a test that compares a following resolver with a fresh one over random histories of real registries.
+// Package node/state also tests log following, by comparing a following resolver with a new one over random histories of real
+// registries.
 
-// onePoll is enough for a poll to begin and to end.
+// onePoll is long enough for the next poll to start and finish.
 const onePoll = pollEvery + 4*roundTrip
 
-// whileFollowing runs a test with a following resolver, whose answer about Alice would have expired by now without that.
+// whileFollowing runs a test with a resolver that follows the registry's log. Alice's answer was cached ten minutes ago, so only
+// following keeps it from expiring.
 func whileFollowing(t *testing.T, test func(*distant)) {
 	atDistance(t, func(d *distant) {
 		d.options.Follow = []registry.Country{rogue.Country}
@@ -34,7 +36,7 @@ func whileFollowing(t *testing.T, test func(*distant)) {
 	})
 }
 
-// skip moves the clocks forward without the polls in between. It then publishes, and waits for a poll.
+// skip advances the clocks without running the polls in between. It then publishes the log, and waits for one poll.
 func (d *distant) skip(later time.Duration) rogue.View {
 	d.advance(later)
 	v := d.publish()
@@ -42,7 +44,7 @@ func (d *distant) skip(later time.Duration) rogue.View {
 	return v
 }
 
-// fetchesAlice reports whether a lookup of Alice asks for her.
+// fetchesAlice resolves Alice, and reports whether that caused a request for her record.
 func (d *distant) fetchesAlice() bool {
 	return d.measure(func() { d.mustResolve(d.Alice) }).count(string(d.Alice)) > 0
 }
@@ -111,7 +113,7 @@ func TestChangedProviderIsFetchedWithoutItsCustomers(t *testing.T) {
 			d.Errorf("got the requests %q, want one for the provider, and none for its customer", got.requests)
 		}
 
-		// In an outage, the answer is as old as the last poll, and not as its fetch.
+		// During an outage, the answer's age is measured from the last poll, not from its fetch.
 		d.serve("node", nil)
 		time.Sleep(2 * DefaultRefresh)
 		d.wantEndpoint("https://new.example/s/8f3c/")
@@ -136,7 +138,7 @@ func TestLaggingNodeMustCatchUpWithFollowedLog(t *testing.T) {
 	})
 }
 
-// The last two leaves are a withdrawal and the seal. The node does not answer for Alice, so her cached answer shows.
+// The last two leaves are a withdrawal and the seal. The node rejects requests for Alice, so lookups return her cached answer.
 func TestWithheldOrAlteredLeavesNeverAdvanceAsOf(t *testing.T) {
 	const entry = 2 + merkle.LeafSize
 	const atType, atSubject = 3, 4

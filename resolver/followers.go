@@ -14,9 +14,9 @@ import (
 
 // This file keeps a follower running for each followed country.
 
-// followers has the followers of a resolver. It is safe for concurrent use.
+// followers holds a resolver's log followers, one per followed country. It is safe for concurrent use.
 type followers struct {
-	running   atomic.Pointer[map[registry.Country]*follower] // replaced, and never modified
+	running   atomic.Pointer[map[registry.Country]*follower] // copy-on-write
 	published atomic.Pointer[chan struct{}]                  // closed and replaced when a follower has a new state
 }
 
@@ -30,7 +30,7 @@ func newFollowers() *followers {
 // all returns the followers by country. The caller must not modify the map.
 func (f *followers) all() map[registry.Country]*follower { return *f.running.Load() }
 
-// of returns nil if the country is not followed.
+// of returns the follower of a country, or nil if the country is not followed.
 func (f *followers) of(country registry.Country) *follower { return f.all()[country] }
 
 // nextState returns a channel that is closed when any follower has a new state.
@@ -48,7 +48,7 @@ func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return lags
 }
 
-// Follow replaces the countries of Options.Follow. Calls must not overlap with each other or with Close, and
+// Follow replaces the set of followed countries (see Options.Follow). Calls must not overlap with each other or with Close, and
 // Options.FollowListed must be nil.
 func (r *Resolver) Follow(countries []registry.Country) { r.answers.followOnly(countries) }
 
@@ -104,5 +104,5 @@ func (c *answerCache) followOnly(countries []registry.Country) {
 // dropErased deletes the cached answer and history of a record whose erasure the log shows.
 func (c *answerCache) dropErased(country registry.Country, subject merkle.Key) {
 	c.fetcher.historyCache.drop(subject)
-	_ = c.store.forCountry(country, nil).dropAnswerAt(SubjectKey(country, subject)) // if this fails, it still expires
+	_ = c.store.forCountry(country, nil).dropAnswerAt(SubjectKey(country, subject)) // if this fails, the answer still expires
 }

@@ -27,7 +27,7 @@ func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 		seq := f.mustResolve(f.Alice).Seq
 		f.Update()
 		f.publish()
-		f.restart() // an earlier process has stored the answer
+		f.restart() // simulates an answer stored by an earlier process
 		if f.mustResolve(f.Alice).Seq != seq {
 			f.Fatal("the answer was not cached")
 		}
@@ -42,7 +42,7 @@ func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 		f.forget(f.Alice)
 		f.node.Show(before)
 		f.wantError(f.Alice, Stale, "older than one that was proved")
-		f.restart() // it no longer knows that the old checkpoint is of the same log
+		f.restart() // discards the in-memory proof that the old checkpoint belongs to the same log
 		f.wantError(f.Alice, Unverifiable, "this resolver has a checkpoint")
 		if err := f.resolver.Forget("alice"); !errors.Is(err, Invalid) {
 			f.Errorf("Forget of a malformed identifier: got %v, want %v", err, Invalid)
@@ -81,7 +81,7 @@ func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 	})
 }
 
-// A fetch begins before Forget, and ends after it. No later lookup may get its result.
+// A fetch begins before Forget, and ends after it. No later lookup may get that fetch's result.
 func TestForgetDiscardsFetchInFlight(t *testing.T) {
 	for name, c := range map[string]struct{ fails, overlaps bool }{
 		"an answer":                    {},
@@ -104,7 +104,7 @@ func TestForgetDiscardsFetchInFlight(t *testing.T) {
 
 				f.forget(f.Alice)
 				go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
-				time.Sleep(100 * time.Millisecond) // of synctest's clock; after a second, the request would get a hedge
+				time.Sleep(100 * time.Millisecond) // virtual time; shorter than the 1 s after which the request would be hedged
 				synctest.Wait()
 
 				// The record changes while the fetch is blocked.

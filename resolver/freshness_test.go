@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Package freshness tests the rule itself. These tests check that the resolver gives it the right facts.
+// Package freshness tests the expiry rule itself. These tests check that the resolver passes it the right inputs.
 
 // newStaleFixture returns a fixture whose resolver serves stale answers for an hour.
 func newStaleFixture(t *testing.T) *fixture {
@@ -64,7 +64,8 @@ func TestSanctionedOrganisationIsStaleOnlyUpToMaxAge(t *testing.T) {
 	}
 }
 
-// The trust file names all logs from the start, so that only the restores differ.
+// After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
+// logs from the start, so that it never changes.
 func TestRestoreEndsFreshnessAndSecondEndsFallback(t *testing.T) {
 	f := newStaleFixture(t)
 	first := f.Restore(f.Registry)
@@ -76,7 +77,7 @@ func TestRestoreEndsFreshnessAndSecondEndsFallback(t *testing.T) {
 
 	for i, restored := range []*rogue.Registry{first, second} {
 		f.node.Show(restored.Seal())
-		f.wantFreshError(unknownID(rogue.Country, i), Absent, "") // shows the new log to the resolver
+		f.wantFreshError(unknownID(rogue.Country, i), Absent, "") // makes the resolver see the new log
 		f.wantInOutage(f.Alice, []string{"stale", "not at all"}[i])
 	}
 }
@@ -99,7 +100,7 @@ func TestRegistrysZoneEndsFreshnessOrFallback(t *testing.T) {
 
 			f.Follow(logged)
 			f.publish()
-			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // shows the zone to the resolver, and evicts no answer
+			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // the resolver sees the zone, and evicts no answer
 			f.wantInOutage(f.Alice, want)
 		})
 	}

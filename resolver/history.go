@@ -9,11 +9,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// History returns the verified history of a result's record. It may be newer than the result, and its method History returns nil
-// if the passport has since been erased. The operations before the record in force may lack their signed text: Bundle has that.
+// History returns the verified history of a result's record. The history may be newer than the result; Subject.History returns
+// nil if the passport has since been erased. Operations older than the current record may lack their signed text: use Bundle to
+// get it.
 //
-// History fetches only the entries that the resolver does not have in memory. Of q, it uses only Miss. The error is an *Error, or
-// that of Miss.
+// History fetches only the entries that the resolver does not have in memory. It ignores every field of q except Miss. The error
+// is an *Error, or the error that Miss returned.
 func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Subject, error) {
 	country, _ := proof.SplitOrigin(of.Proof.Origin)
 	reg, err := r.trust.Registry(ctx, country)
@@ -21,7 +22,8 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 		return nil, classify(err)
 	}
 
-	// A passport's head stands for its whole history. An organisation also has statuses.
+	// A passport's head determines its whole history, so a cached history with the same head is current. That is not true for an
+	// organisation, whose history also includes status statements.
 	cached := r.fetcher.historyCache.get(merkle.RecordKey(string(of.ID)), country, reg.Signers)
 	if cached.Subject != nil && of.Kind == registry.Passport && cached.History().Lineage().Head == of.Head &&
 		!r.mayBeErased(of, cached.History().Window()) {
@@ -36,8 +38,8 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 	return r.answers.history(ctx, country, of.ID, reg)
 }
 
-// mayBeErased reports whether a passport could have been erased since a result was proved. It must first be deactivated for a
-// recovery window.
+// mayBeErased reports whether a passport could have been erased since a result was proved. A passport can be erased only after it
+// has been deactivated for a whole recovery window.
 func (r *Resolver) mayBeErased(of *Result, window time.Duration) bool {
 	activeAt := of.Proof.AsOf
 	if of.Status != registry.Active {
@@ -67,7 +69,7 @@ func (c *answerCache) history(ctx context.Context, country registry.Country, id 
 		return found.history, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
 	}
 	return nil, failure
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Package state has a test that compares a remembering resolver with a new one, over random histories of real registries.
+// Package node/state also tests the history cache, by comparing a long-running resolver with a new one over random histories of
+// real registries.
 
 const longHistory = 2 * minCachedEntries
 
@@ -81,7 +82,7 @@ func TestOnlyNewEntriesAndTheLastKnownAreFetched(t *testing.T) {
 	}
 }
 
-// Without the policy, a node could hide that the recovery window has grown.
+// A bundle that extends a cached history must include the policy. Otherwise a node could hide that the recovery window has grown.
 func TestCachedHistoryNeedsThePolicy(t *testing.T) {
 	f := newLongFixture(t)
 	f.publishEdited(func(b *proof.Bundle) { b.Policy = nil })
@@ -105,7 +106,7 @@ func TestRewrittenHistoryIsRefusedDespiteCachedOne(t *testing.T) {
 func TestEarlierVersionOfCachedHistoryHasItsRecord(t *testing.T) {
 	f := newLongFixture(t)
 	f.publishEdited(func(b *proof.Bundle) {
-		if b.Record.From == 0 { // the test registry does not know versions
+		if b.Record.From == 0 { // the fake registry does not support version queries
 			b.Version = f.Alice.Create()
 		}
 	})

@@ -27,7 +27,7 @@ func (j *recordingCache) Update(s Shelf, k Key, change func([]byte) []byte) erro
 	})
 }
 
-// after returns the cache as it was after so many writes.
+// after returns the cache as it was after the given number of writes.
 func (j *recordingCache) after(writes int) Cache {
 	c := NewMemory(100)
 	for _, write := range j.writes[:writes] {
@@ -114,8 +114,8 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	wantCached("a failed lookup of an old version", 2)
 }
 
-// holdRequest makes the node serve v, and block the request for one record. await waits for that request, and release lets it
-// go on. Once it has arrived, all further requests go to others.
+// holdRequest makes the node serve v, but block the request for record id. await waits until that request arrives, and release
+// unblocks it. After it has arrived, the handler others serves all further requests.
 func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
@@ -146,7 +146,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	f.wantEndpoint(endpoint)
 }
 
-// The node serves an older checkpoint, but not the tiles (hashes) needed to compare it. That counts as an outage.
+// The node serves an older checkpoint, but not the tiles (hashes) needed to compare it. The resolver treats that as an outage.
 func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))

@@ -8,17 +8,19 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// This file has what is particular to a linearizable fetch. Its node holds the request until the log has the record's last
-// changes, which can take ten seconds while a witness is slow. Such fetches must not harm the others, which still succeed: they
-// give up their slots early, fill at most half of the queue, and tell the circuit breaker of no outage.
+// This file implements linearizable fetches. The node holds such a request until the log contains the record's latest changes,
+// which can take ten seconds while a witness is slow. Ordinary fetches still succeed meanwhile, and must not suffer. So
+// linearizable fetches release their concurrency slots early, fill at most half of the queue, and never report an outage to the
+// circuit breaker.
 
 const (
 	maxWaiting = transport.MaxQueued / 2
 
-	// waitingAfter is when a linearizable fetch gives up its slot, because its node is probably only waiting.
+	// waitingAfter is the time after which a linearizable fetch releases its concurrency slot, because its node is probably just
+	// waiting for the next checkpoint.
 	waitingAfter = 250 * time.Millisecond
 
-	// shortestWait is the least timeout of a linearizable attempt. It covers the wait for the next checkpoint.
+	// shortestWait is the minimum timeout of a linearizable attempt. It covers the wait for the next checkpoint.
 	shortestWait = 3 * time.Second
 )
 
@@ -30,8 +32,8 @@ func (r Registry) timeout(o *Options) time.Duration {
 	return o.Timeout
 }
 
-// fetchLinearizable is fetch for Query.Linearizable. A node that waits in vain looks like one that is down, so an ordinary fetch
-// tells the two apart. If that one succeeds, its answer is marked as late.
+// fetchLinearizable fetches a record for Query.Linearizable. A node that times out waiting for publication looks like a node that
+// is down, so it then tries an ordinary fetch to distinguish the two. If that fetch succeeds, its answer is flagged as late.
 func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	saveAnswer answerSaver) (*answer, *Error) {
 	waiting := f.countries.of(country).waiting
@@ -55,12 +57,13 @@ func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Countr
 	return a, nil
 }
 
-// mayHaveWaited reports whether the failure of a fetch could come from its wait, and so says nothing about the nodes.
+// mayHaveWaited reports whether a fetch may have failed only because it was waiting for publication. Such a failure says nothing
+// about the nodes' health.
 func (r Registry) mayHaveWaited(failure *Error) bool {
 	return r.waits && failure != nil && failure.Kind == Unreachable && !failure.rateLimited
 }
 
-// checkLate returns the error for a late answer, unless the query accepts one.
+// checkLate returns a Stale error if the answer is late (see fetchLinearizable), unless q.Late accepts such answers.
 func (q Query) checkLate(a *answer) error {
 	switch {
 	case !a.late:

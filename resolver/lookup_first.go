@@ -7,12 +7,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file starts the requests of a first contact early, so that they overlap. It changes neither what is verified nor the order
-// of the checks: see "The first contact" in DESIGN.md.
+// On first contact with a country, this file starts several requests early, so that they run in parallel. It changes neither what
+// is verified nor the order of the checks: see "The first contact" in DESIGN.md.
 
-// askWitnessesEarly asks the witnesses of a country without a stored checkpoint, while its node is asked too.
+// askWitnessesEarly starts querying the country's witnesses in parallel with the request to its node, if no checkpoint is stored
+// for the country yet.
 func (l *lookup) askWitnessesEarly() {
-	l.earlyWitnesses, l.earlyProviders = nil, nil // those of an earlier attempt
+	l.earlyWitnesses, l.earlyProviders = nil, nil // discard the steps of an earlier attempt
 	if l.proved.contacted.Load() || l.cache.knownSize() > 0 {
 		return
 	}
@@ -30,7 +31,8 @@ func (l *lookup) askWitnessesEarly() {
 	}
 }
 
-// askProvidersEarly fetches the first providers that the unverified bundle b names, while b waits for the first contact's tiles.
+// askProvidersEarly starts fetching the first few providers that the unverified bundle b names. It does so only on first contact,
+// when verifying b has to wait for tiles.
 func (l *lookup) askProvidersEarly(b *proof.Bundle) {
 	if l.earlyProviders == nil || l.proved.contacted.Load() {
 		return

@@ -29,7 +29,7 @@ func (d *distant) witnessed(witnesses ...http.Handler) {
 
 func witnessOf(v rogue.View) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
 
-// changing serves first to the requests that are sent now, and then to later ones.
+// changing returns a handler that uses first for requests sent at the current virtual instant, and then for all later requests.
 func changing(first, then http.Handler) http.Handler {
 	now := time.Now()
 	return routeIf(func(*http.Request) bool { return time.Now().Equal(now) }, first, then)
@@ -46,7 +46,8 @@ func withAndWithoutZone(t *testing.T, name string, test func(*distant)) {
 	}
 }
 
-// A real network adds two round trips for the handshakes, and one for TCP's initial window. The log grows during the lookup.
+// The log grows during the lookup. The expected counts exclude what a real network adds: two round trips for the handshakes, and
+// one for TCP's initial window.
 func TestFirstContactRoundTrips(t *testing.T) {
 	const behind, same, ahead = 0, 1, 2
 	for name, c := range map[string]struct{ first, then, roundTrips, requests int }{
@@ -80,7 +81,7 @@ func TestFirstContactAsksEachWitnessOnce(t *testing.T) {
 		d.serve("node", routeIf(isTileRequest, third, first))
 		d.witnessed(witnessOf(first), witnessOf(second), witnessOf(third), witnessOf(first), witnessOf(second), witnessOf(third))
 
-		const tiles = 2 // one tile in two widths
+		const tiles = 2 // the same tile at two widths
 		d.wantCost("first contact", d.measure(lookups...), 2, len(lookups)+6+tiles)
 
 		d.restart()
@@ -106,7 +107,8 @@ func TestFirstContactAsksAgainAfterEarlyFailure(t *testing.T) {
 	})
 }
 
-// The first witness is behind, so both are asked again.
+// The first witness is behind, so both are queried again, and both fail. The second witness's earlier response already matched
+// the node's checkpoint, which is enough.
 func TestFirstContactKeepsResponseThatReachedNode(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
@@ -190,7 +192,8 @@ func TestEarlyProviderWaitsForZoneCheck(t *testing.T) {
 	})
 }
 
-// showFork makes the node serve a fork. The public branch has so many more leaves.
+// showFork makes the node serve a fork. It returns the last common view, and the public branch. more is how many more leaves the
+// public branch has than the node's.
 func (d *distant) showFork(more int) (common, public rogue.View) {
 	common = d.Seal()
 	other := d.Fork()

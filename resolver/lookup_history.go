@@ -9,9 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file fetches a record's bundle without the entries that the historyCache has, and keeps that cache up to date.
+// This file fetches a record's bundle incrementally, omitting the entries that are in the historyCache, and keeps that cache up
+// to date.
 
-// prove fetches and verifies the bundle of a record, in the given version or ("") the latest.
+// prove fetches and verifies the bundle of a record in the given version. An empty version means the latest.
 func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	record := merkle.RecordKey(string(id))
 	if version != "" { // a cached history lacks the text of earlier versions
@@ -28,7 +29,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	return b, a, err
 }
 
-// proveRest is one attempt of prove.
+// proveRest makes one attempt for prove. It fetches only the entries that are not cached, and verifies the bundle.
 func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	policy := merkle.PolicyKey(string(l.country))
 	if l.epoch == 0 {
@@ -44,7 +45,7 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 		if b.Seal.Epoch == l.epoch {
 			b.Record.SkipTo(known.From())
 		}
-		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
+		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if merely too old, fetch it again
 			return b, a, err
 		}
 	}
@@ -95,9 +96,9 @@ func (l *lookup) cachePassport(id registry.ID) {
 	}
 }
 
-// history returns the cached complete history of a subject, or nil. It returns the same for the rest of the lookup, even if a
-// concurrent lookup extends the historyCache. The node was asked only for the entries after this history, so its answer must
-// be verified against exactly this one.
+// history returns the cached complete history of a subject, or nil. The result stays the same for the rest of the lookup, even if
+// a concurrent lookup extends the historyCache. The lookup requests only the entries after this history, so it must verify the
+// response against exactly this version.
 func (l *lookup) history(k merkle.Key) *proof.Subject {
 	if k == l.uncached {
 		return nil

@@ -17,7 +17,7 @@ import (
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion, limit int64) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
-	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle
+	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the subject with the smallest bundle
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trus
 	return l.readLeaves(ctx, a.Checkpoint, last.end, min(a.Size, last.end.Size()+limit))
 }
 
-// readLeavesAt reads and verifies the leaves from position from to to-1, under a proved checkpoint.
+// readLeavesAt reads the leaves at positions [from, to), and verifies them against the proved checkpoint under.
 func (l *lookup) readLeavesAt(ctx context.Context, under proof.Checkpoint, from, to int64) error {
 	start, err := withTiles(ctx, l, under, func(tiles merkle.Tiles) (merkle.Log, error) { return merkle.OpenLog(from, tiles) })
 	if err != nil {
@@ -59,7 +59,7 @@ func (l *lookup) readLeaves(ctx context.Context, under proof.Checkpoint, start m
 	return err
 }
 
-// fetchLeaves fetches the leaves from position from to to-1, all tiles at the same time. It verifies nothing.
+// fetchLeaves fetches the leaves at positions [from, to), requesting all tiles concurrently. It verifies nothing.
 func (l *lookup) fetchLeaves(ctx context.Context, under proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
 	if from == to {
 		return nil, nil

@@ -11,14 +11,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file proves the providers in a passport's own country. The passport's bundle shows only how many entries each has. Their
-// keys and endpoints are in their histories, which have bundles of their own.
+// This file proves the providers in a passport's own country. The passport's bundle proves only each provider's entry count. A
+// provider's keys and endpoints are in its history, which needs a separate bundle.
 
-// providersAtOnce is how many histories one lookup fetches at a time. A passport can name 64 providers.
+// providersAtOnce is the maximum number of provider histories that one lookup fetches concurrently. A passport can name 64
+// providers.
 const providersAtOnce = 4
 
-// withProviders fetches the provider histories that a lacks, and verifies b again. On failure it returns a together
-// with the error.
+// withProviders fetches the provider histories that are missing from the verified answer a, and verifies the bundle b again. On
+// failure it returns the incomplete answer together with the error.
 func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
 	providers := l.unproved(a)
 	if len(providers) == 0 {
@@ -36,13 +37,13 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	if err != nil {
 		return a, err
 	}
-	if len(l.unproved(whole)) > 0 { // a provider has changed in between
+	if len(l.unproved(whole)) > 0 { // a provider changed between the two requests
 		return whole, errBehind
 	}
 	return whole, nil
 }
 
-// proveProviders adds the histories of some of a's providers to the lookup.
+// proveProviders fetches and verifies the histories of the given providers, and adds them to l.histories.
 func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers []registry.ID) error {
 	var steps []*sharedStep
 	for _, provider := range providers {
@@ -91,7 +92,7 @@ func (l *lookup) lostProvider(s proof.Strand) bool {
 	return l.lost[merkle.RecordKey(string(s.Strand.Provider))].count > 0
 }
 
-// unproved returns the providers whose histories must still be fetched to get the strands' endpoints, or to tell what
+// unproved returns the providers whose histories must still be fetched, either to get the strands' endpoints or to determine what
 // a restore has lost.
 func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	for _, s := range strandsOf(a) {

@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sharedTiles fetches the tiles that prove how a checkpoint's log begins at a size, in one round trip. Each tile is a shared step.
-// A slow node has several proofs under way, which mostly need the same tiles. Fetching them for each would keep its queue from draining.
+// sharedTiles fetches, in one round trip, the tiles for a consistency proof from size to the checkpoint. Each tile is fetched in
+// a shared step: lookups at a slow node compute several proofs at once, mostly from the same tiles, and fetching them separately
+// would keep the node's queue from draining.
 func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (tileSet, error) {
 	tiles := tileSet{}
 	_, _ = of.Prefix(size, tiles) // a dry run, which lists the tiles
@@ -37,7 +38,8 @@ func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int6
 	return tiles, nil
 }
 
-// tileSet is a merkle.Tiles that adds a blank tile for each one that it lacks. Its keys have no width.
+// tileSet implements merkle.Tiles. Reading a missing tile adds a blank one, so a dry run collects the tiles that it needs. The
+// keys have Width 0.
 type tileSet map[merkle.Tile][]byte
 
 func (s tileSet) Tile(name merkle.Tile) ([]byte, error) {
@@ -48,10 +50,10 @@ func (s tileSet) Tile(name merkle.Tile) ([]byte, error) {
 	return s[name], nil
 }
 
-// tileSetsKept covers the checkpoints that a busy log signs during a few slow responses.
+// tileSetsKept is the number of cached tile sets. It covers the checkpoints that a busy log signs during a few slow responses.
 const tileSetsKept = 8
 
-// checkpointTiles has the tiles of one consistency proof. They are never changed.
+// checkpointTiles holds the tiles of one consistency proof. It is immutable.
 type checkpointTiles struct {
 	proof.Checkpoint
 	tiles tileSet
@@ -67,8 +69,9 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 	c.recentTiles = append(c.recentTiles, checkpointTiles{of, tiles})
 }
 
-// extendsByTiles reports whether recent tiles lead from small to a checkpoint that large is known to extend. While a lookup waits
-// for tiles, others may store a checkpoint, and it must then compare with that one. This saves a round trip each time.
+// extendsByTiles reports whether cached tiles prove that large extends small, by way of an intermediate checkpoint that large is
+// known to extend. While a lookup waits for tiles, another lookup may store a checkpoint, which the first must then compare with
+// too. The cached tiles save a round trip for that comparison.
 func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 	c.mu.Lock()
 	recent := slices.Clone(c.recentTiles)
@@ -79,7 +82,7 @@ func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 			continue
 		}
 
-		p, err := between.Prefix(small.size, maps.Clone(between.tiles)) // it fails if it needs another tile
+		p, err := between.Prefix(small.size, maps.Clone(between.tiles)) // fails if the proof needs a tile that is not cached
 		if err == nil && p.Root == small.root {
 			c.add(wire.ConsistencyProof{Size: between.Size, Root: between.Root, From: p})
 			return true

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file checks a bundle against the conditions of trust, which package rollback lists.
+// This file verifies a bundle. The documentation of package rollback lists the conditions that a bundle must meet.
 
-// verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
-// counts in l.pending. If a restore has lost a change of the record, it returns the answer together with the error.
+// verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new counts
+// in l.pending. If a restore has lost a change to the record, it returns the answer together with the error.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	if err := l.awaitZoneCheck(ctx); err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 
-	// Histories from the log of another epoch cannot be continued.
+	// Histories from another timeline cannot be extended, so discard them.
 	claimed.Epoch = b.Seal.Epoch
 	if claimed.Epoch != l.epoch {
 		l.epoch = claimed.Epoch
@@ -46,10 +46,10 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 
 	// Verify the proofs. The callback supplies what was proved earlier about each subject.
-	clear(l.counts) // another process may have written them
+	clear(l.counts) // another process may have changed the stored counts
 	var cacheErr error
 	id := cmp.Or(b.Record, new(proof.History)).ID
-	if id != "" && b.Policy == nil { // a cached history counts only together with the policy in force
+	if id != "" && b.Policy == nil { // a cached history is usable only if the bundle includes the current policy
 		l.histories[merkle.RecordKey(string(id))] = nil
 	}
 

@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// A restore can lose both a passport's move abroad and its return. The other countries then point to a history that
-// lacks the stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change,
-// by signing the record again. The restored history is therefore checked against the mark of what was proved abroad
+// A restore can lose both a passport's move abroad and its return. The other countries then point to a history that lacks the
+// stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change, by signing the record
+// again. The restored history is therefore checked against the repair.Mark that was stored while the passport was abroad
 // (marks.go), instead of against the hash chain.
 
-// checkMoves checks that a's history continues the source registries' histories. If a restore has lost stays abroad, it
-// checks that the holder has signed the record again.
+// checkMoves checks that a's history extends the source registries' histories. If a restore has lost a move abroad and the
+// return, it checks that the holder has signed the record again.
 func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer, q Query) error {
 	var histories []rollback.History
 	for _, source := range sources {

@@ -43,7 +43,7 @@ func sinceOf(country registry.Country, mark repair.Mark) []byte {
 	return append([]byte(country+" "), mark.Bytes()...)
 }
 
-// checkSince compares a proved record with Query.Since.
+// checkSince returns a Lost error if the proved record lacks a change that the mark in since (Query.Since) covers.
 func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error {
 	raw, here := bytes.CutPrefix(since, []byte(l.country+" "))
 	if !here {
@@ -73,7 +73,8 @@ func lostError(id registry.ID, needs repair.Outstanding) error {
 
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
-// needs returns what must be signed again for a record whose registry was restored after the count known was stored.
+// needs returns the changes to a record that must be signed again after a restore. known is the record's entry count as stored
+// before the restore.
 func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.Outstanding, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
@@ -107,7 +108,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the record's stored mark, if any. It adds a mark derived from the count known, if that is newer.
+// marks returns the record's stored repair.Mark, if any, followed by a mark derived from known, if that one is newer.
 func (s countryStore) marks(k merkle.Key, known rollback.HighWater) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
@@ -119,7 +120,7 @@ func (s countryStore) marks(k merkle.Key, known rollback.HighWater) ([]repair.Ma
 	return rollback.Marks(&stored, known), cacheError(Counts, key, err)
 }
 
-// saveMark stores the mark of a proved record. changed says that its count is about to change too.
+// saveMark stores the repair.Mark of a proved record. changed is true if the record's stored count is about to change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
 	if !rollback.NeedsMark(record) {
 		return nil

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// UsualPassport has two rotation keys, a key for grants, and one strand among eight digests.
+// NewTypicalPassport returns the create operation of a passport with two rotation keys, a grant key, and one strand among eight
+// digests. It also returns that strand's disclosure.
 func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
 	key := testkit.Key()
 	d := rogue.Must(registry.NewDisclosure(registry.Strand{
@@ -43,7 +44,7 @@ func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosu
 	}.Sign(key, d)), d
 }
 
-// BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
+// BenchmarkMemory measures the memory cache's size for b.N typical passports. It stores them directly, without fetching them.
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
 	cache := New(nil, Options{Cache: NewMemory(b.N)}).store.forCountry("xz", nil)
@@ -79,7 +80,7 @@ func BenchmarkMemory(b *testing.B) {
 	}
 
 	// Each passport takes one answer and two counts of log entries: one for its record, and one for its strand.
-	for range b.N { // each answer is compressed by itself, so equal ones take as much room as different ones
+	for range b.N { // answers are compressed separately, so duplicates use as much memory as distinct answers
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {

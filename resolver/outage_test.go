@@ -39,7 +39,7 @@ func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 	return f, cosigned
 }
 
-// servePage returns a step that makes the node answer every request with this response.
+// servePage returns a setup step that makes the node send this response to every request.
 func servePage(status int, mediaType, text string) func(*fixture) {
 	return func(f *fixture) {
 		f.node.Answer(func(out http.ResponseWriter, _ *http.Request) {
@@ -50,7 +50,7 @@ func servePage(status int, mediaType, text string) func(*fixture) {
 	}
 }
 
-// replaceNode makes the resolver ask another address, and keeps its cache.
+// replaceNode restarts the resolver with url as its only node, and keeps its cache.
 func (f *fixture) replaceNode(url string) {
 	f.resolver = New(rogue.Must(Pinned([]byte(f.trustFile), url)), f.options)
 	f.Cleanup(f.resolver.Close)
@@ -122,7 +122,7 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	t.Parallel()
 
-	// Each kind of tampering is listed under the text of its error.
+	// The map's keys are the expected error texts.
 	for want, misbehave := range map[string]func(*fixture, *rogue.Registry){
 		"rewritten": func(f *fixture, _ *rogue.Registry) {
 			v := f.Seal()
@@ -160,7 +160,8 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	}
 }
 
-// A vault changes its record often, and the resolver learns that through any of its customers.
+// A provider changes its record often, and any lookup of one of its customers can reveal the change. That must not evict the
+// other customers' passports.
 func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
@@ -203,8 +204,8 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	f.wantEndpoint(endpoint)
 }
 
-// The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes
-// that connect the two. Alice's update (seq 1) must stay cached all the same.
+// The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes that
+// connect the two. Alice's update (seq 1) must still be cached.
 func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)

@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// groupLog is a transport that records the requests for groups.
+// groupLog is a transport that records a batch's prefetch requests (groups).
 type groupLog struct {
 	next http.RoundTripper
 
 	mu     sync.Mutex
-	groups []loggedGroup // in the order in which they have ended
+	groups []loggedGroup // in order of completion
 }
 
 type loggedGroup struct {
@@ -51,24 +51,24 @@ func (b reportingBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// logBatch resolves a batch over a line of so many bytes a second.
+// logBatch resolves a batch over a link of perSecond bytes per second, and returns the recorded prefetch requests.
 func (d *distant) logBatch(passports, perSecond int) *groupLog {
 	dids := d.passports(passports)
-	line := d.useSlowLine(perSecond, 1000)
-	log := &groupLog{next: line}
+	link := d.useSlowLine(perSecond, 1000)
+	log := &groupLog{next: link}
 	d.options.Transport = log
 	d.restart()
 
 	if err := d.resolveBatch(dids); err != nil {
 		d.Fatalf("the batch: %.500v", err)
 	}
-	if got := line.proofs.Load(); got > int64(passports) {
+	if got := link.proofs.Load(); got > int64(passports) {
 		d.Errorf("the node has sent %d proofs for %d passports", got, passports)
 	}
 	return log
 }
 
-// underWay counts the groups that had begun and not ended at a moment.
+// underWay counts the prefetch requests that were in flight at the given time.
 func (l *groupLog) underWay(at time.Time) (n int) {
 	for _, g := range l.groups {
 		if !g.began.After(at) && g.ended.After(at) {
@@ -98,7 +98,8 @@ func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
 			}
 		}
 
-		// There are more while the groups are so small that the waiting lookups span all of them.
+		// Check the median, because more requests are in flight while the groups are so small that the waiting lookups span all
+		// of them.
 		slices.Sort(underWay)
 		if median := underWay[len(underWay)/2]; median < 2 || median > 4 {
 			d.Errorf("got %v groups under way, want mostly 2 to 4", underWay)
@@ -106,7 +107,7 @@ func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
 	})
 }
 
-// A decoder returns nothing until it has a whole block, which takes longer than Options.Silence on this line.
+// A decompressor returns nothing until it has a whole block, which takes longer than Options.Silence on this link.
 func TestCompressedGroupIsNotTakenForSilence(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(200, 5000)

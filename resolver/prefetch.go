@@ -28,9 +28,9 @@ import (
 // so that each arrives long before Options.Timeout.
 
 const (
-	groupsKept    = 3                // per country and batch: the next group, the current one, and the previous one for slow lookups
-	groupsAtOnce  = 18               // per country, over all batches; a group has at most wire.MaxPageBytes
-	groupsAhead   = groupsAtOnce / 2 // a batch gets more than groupsKept only while the country has fewer than this
+	groupsKept    = 3                // groups kept per country and batch: the next, the current, and the previous for slow lookups
+	groupsAtOnce  = 18               // maximum per country, over all batches; a group has at most wire.MaxPageBytes
+	groupsAhead   = groupsAtOnce / 2 // a batch may exceed groupsKept only while the country has fewer groups than this
 	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
 	groupPause    = time.Second      // backoff after a failed request
 	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
@@ -40,7 +40,7 @@ const (
 type prefetcher struct {
 	fetcher   *fetcher
 	positions func() map[registry.ID]position
-	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and ask id's country
+	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and query id's country
 
 	life    context.Context // cancelled by close, which aborts the requests
 	end     context.CancelFunc
@@ -56,7 +56,7 @@ type position struct {
 	index int
 }
 
-// queue has the identifiers of one country, in the order of the batch.
+// queue holds a batch's identifiers for one country, in batch order.
 type queue struct {
 	pace    transport.Pace
 	country registry.Country
@@ -69,7 +69,7 @@ type queue struct {
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
-	waits bool // its bundles include every write that was acknowledged before its request
+	waits bool // its bundles include every write that was acknowledged before the request
 
 	from, to int
 	pace     transport.Pace // the queue's pace when the request began
@@ -209,8 +209,8 @@ func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering 
 	return covering
 }
 
-// fillsLine reports whether the link is slow and already has enough groups in flight. Groups at an unresponsive node do
-// not count.
+// saturatesLink reports whether the network link is slow and already has enough groups in flight. Groups at an unresponsive node
+// are not counted.
 func (q *queue) fillsLine() bool {
 	underWay := 0
 	for _, g := range q.groups {
@@ -221,7 +221,8 @@ func (q *queue) fillsLine() bool {
 	return q.pace.Slow && underWay >= transport.SlowGroups
 }
 
-// startGroup starts the request for the identifiers from an index on, and reports whether it could. The caller holds r.mu.
+// startGroup starts prefetching the queue's identifiers from index from onwards, and reports whether it started a request. The
+// caller holds r.mu.
 func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool) bool {
 	q := at.queue
 	now := r.fetcher.options.Now()
@@ -266,8 +267,7 @@ func (r *prefetcher) makeRoom(at position) bool {
 	return r.fetcher.transportOf(q.country).Limits.TakeGroup(limit)
 }
 
-// patience returns the idle timeout for lookups that wait for a group. The timeout leaves time to retry on another
-// node.
+// idleTimeout returns how long lookups wait for a group whose node has stalled. It leaves time to retry on another node.
 func (r *prefetcher) patience(reg Registry) time.Duration {
 	if len(reg.Nodes) > 1 || r.fetcher.options.Silence > 0 {
 		return min(r.fetcher.options.Timeout/4, stall.HedgeDelay)
@@ -350,7 +350,7 @@ func (r *prefetcher) close() {
 	r.running.Wait()
 }
 
-// takePrefetched returns the bundle that was prefetched for this lookup, if it is what the lookup's node would answer to q.
+// takePrefetched returns the bundle that was prefetched for this lookup, if it matches what the lookup's node would return for q.
 // Otherwise, and on any later call, it returns nil.
 func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.prefetch

@@ -20,8 +20,8 @@ import (
 // log lacks the new policy, so it would accept the thief's statuses. The resolver therefore remembers removed keys, and
 // refuses the statuses that they sign after their removal.
 
-// removals lists the accreditation keys that the longest proved history of a country's policy has removed. It is stored in
-// Logs, once there is such a key.
+// removals lists the accreditation keys that have been removed from a country's policy, according to the longest proved policy
+// history. It is stored in Logs once at least one key has been removed.
 type removals struct {
 	V        int                  `json:"v"`
 	Policies uint64               `json:"policies"` // the length of that history
@@ -36,17 +36,17 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 	"the organisation's status is signed by an accreditation key that was removed by a policy. "+
 		"That policy was lost when the registry was restored: the operator must submit the policy again")
 
-// checkStatuses refuses a verified bundle (a record's proof) if a removed key has signed the record's status. If such a key
-// has signed the status of one of the record's vault providers, that provider is added to l.lost, so that only its endpoints
-// are withheld.
+// checkStatuses rejects a verified bundle if the record's status is signed by a removed accreditation key. If such a key signed
+// the status of one of the record's vault providers, that provider is added to l.lost, so that only its endpoints are withheld.
 //
-// A bundle omits the entries that are already cached. These need no check, because a refused history is never cached.
+// A bundle omits the entries that are already cached. These need no check, because a rejected history is never cached.
 func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, shared *sharedChecks) error {
 	if b.Policy == nil {
 		return nil
 	}
 
-	// The bundle may have only the newest policies. The keys in force before them then come from the cached history.
+	// The bundle may contain only the newest policies. In that case, take the keys that were in force before them from the cached
+	// history.
 	key := merkle.PolicyKey(string(l.country))
 	policies := &proof.History{Entries: b.Policy.Entries, From: a.Subject(key).Opening.Count - uint64(len(b.Policy.Entries))}
 	var before []jws.Multikey

@@ -14,17 +14,17 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// A registry that is restored from a backup loses its latest changes. A resolver that has seen such a change refuses the record
-// until the change's author has signed again. These tests call that a repair.
+// A registry that is restored from a backup loses its latest changes. A resolver that has seen such a change rejects the record
+// until the change's author has signed it again. These tests call that a repair.
 
 // repairFixture has a record with three rotation keys. The recovery sheet's key ranks highest, and the phone's lowest.
 type repairFixture struct {
 	*fixture
 	id                   registry.ID
 	sheet, laptop, phone jws.PrivateKey
-	record               *registry.Record // as its owner wants it
+	record               *registry.Record // the content that the record's owner intends
 	theft                registry.OpID
-	epoch                uint64 // of the organisation
+	epoch                uint64 // the organisation's accreditation epoch
 }
 
 func newRepairFixture(f *fixture, id registry.ID) *repairFixture {
@@ -49,12 +49,12 @@ func (d *repairFixture) sign(key jws.PrivateKey, c registry.Content) {
 	d.Submit(key, c)
 }
 
-// update submits the record as its owner wants it.
+// update submits the owner's intended content, d.record.
 func (d *repairFixture) update(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.record})
 }
 
-// signUnchanged signs the registry's record as it is.
+// signUnchanged submits an update that repeats the registry's current content of the record.
 func (d *repairFixture) signUnchanged(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.Head(d.id).Record})
 }
@@ -65,7 +65,7 @@ func (d *repairFixture) setStatus(s registry.OrgStatus) {
 	d.Accredit(d.id, s, d.epoch)
 }
 
-// steal uses the phone's key to remove the other two.
+// steal simulates a thief who uses the phone's key to remove the other two keys.
 func (d *repairFixture) steal() {
 	stolen := d.record.Clone()
 	stolen.Rotation = rotationOf(d.phone)
@@ -78,13 +78,14 @@ func (d *repairFixture) removePhone(key jws.PrivateKey) {
 	d.update(key)
 }
 
-// The arguments of expect.
+// Named values for the argument of expect.
 const (
 	wantAccepted = false
 	wantRefused  = true
 )
 
-// expect publishes, and checks whether the record is refused. For the provider, its customer's strand must agree.
+// expect publishes the log, and checks whether the resolver rejects the record. If the record is the provider's, Alice's strand
+// must be withheld exactly when the record is rejected.
 func (d *repairFixture) expect(refused bool) {
 	d.Helper()
 	d.advance(DefaultRefresh)
@@ -107,11 +108,12 @@ func (d *repairFixture) expect(refused bool) {
 	}
 }
 
-// lostChanges has what a restore loses. Each change is n entries, which the key signs unless they are the operator's.
+// lostChanges lists the kinds of change that a restore can lose. Each change function logs n entries, signed with key unless
+// byOperator is set.
 var lostChanges = []struct {
 	name       string
 	ofProvider bool
-	before     func(*repairFixture) // is in the backup
+	before     func(*repairFixture) // setup that is included in the backup
 	change     func(d *repairFixture, key jws.PrivateKey, n int)
 	byOperator bool
 }{
@@ -172,8 +174,8 @@ func times(n int, do func()) {
 	}
 }
 
-// TestOnlyTheAuthorRepairsALostChange crosses what was lost with who signs next, and with how many entries. The owner of a
-// provider's record is the company. An operator can sign nothing in a passport.
+// TestOnlyOriginalAuthorCanRepairLostChange tries every combination of lost change, next signer, and number of new entries. The
+// owner of a provider's record is the company. An operator cannot sign anything in a passport.
 func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 	t.Parallel()
 	const lostEntries = 3
@@ -228,7 +230,7 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 	}
 }
 
-// In each story, lose restores the registry to the story's start. The last step must repair the record.
+// In each case, lose restores the registry to its state at the start of the case. The last step must repair the record.
 func TestRepairSpecialCases(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){
@@ -315,13 +317,14 @@ func TestRepairSpecialCases(t *testing.T) {
 	}
 }
 
-// dropMark removes the cache's note on who may repair the record. Earlier releases wrote no such mark.
+// dropMark deletes the record's cached repair.Mark, which says who may repair it. This simulates a cache from an earlier release,
+// which stored no marks.
 func (d *repairFixture) dropMark() {
 	s := d.resolver.store.forCountry(rogue.Country, nil)
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
 }
 
-// Even in a cache without marks, a company cannot end a lost suspension by itself. The operator must sign too.
+// Even with a cache that has no repair marks, a company cannot lift a lost suspension by itself. The operator must sign too.
 func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
@@ -339,7 +342,8 @@ func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 	})
 }
 
-// A sale raises a company's epoch, here to 2. An accreditation with the old epoch does not repair its loss.
+// A sale raises a company's epoch, here to 2. If a restore loses the sale, an accreditation with the old epoch does not repair
+// the record.
 func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)

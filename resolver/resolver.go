@@ -19,13 +19,13 @@ type Options struct {
 	// reveal a fork or a rollback of a log. Default: NewMemory(DefaultAnswers), which is lost on restart.
 	Cache Cache
 
-	// ExclusiveCache promises that no other Resolver or process writes Cache. Lookups under one checkpoint then compare it with
-	// the stored one only once. It is implied if Cache is nil.
+	// ExclusiveCache promises that no other Resolver or process writes to Cache. The resolver then compares each new checkpoint
+	// with the stored one only once, instead of on every lookup. It is implied if Cache is nil.
 	ExclusiveCache bool
 
-	// MaxAge is the greatest age of a result, measured from its seal: the timestamp that the registry has signed into
-	// its log. Default and at most: proof.MaxAge, 5 minutes.
-	// An idle registry seals once a minute, so with a MaxAge below a minute, calls often fail with Stale.
+	// MaxAge is the maximum age of a result, measured from its seal: the timestamp that the registry has signed into its log. The
+	// default and the upper limit is proof.MaxAge, 5 minutes. An idle registry adds a seal once a minute, so with a MaxAge below
+	// a minute, calls often fail with Stale.
 	MaxAge time.Duration
 
 	// Refresh is the TTL of cached answers. Default: 1 minute. If it is negative, no answers are cached, but
@@ -39,8 +39,8 @@ type Options struct {
 	// and Resolver.Changes.
 	Follow []registry.Country
 
-	// FollowListed replaces Follow by a list that can change, such as the countries of the root zone. It is called every 2 s, or
-	// more often while the list is empty. It may be nil.
+	// FollowListed, if not nil, is used instead of Follow, for a list that can change, such as the countries in the root zone. It
+	// is called every 2 s, or more often while the list is empty.
 	FollowListed func() []registry.Country
 
 	// MaxStale is the maximum age of a result during an outage, that is, while requests to its country fail with
@@ -76,7 +76,7 @@ type Options struct {
 	// a single connection, which has low throughput on a link with packet loss.
 	Transport http.RoundTripper
 
-	// Now is the clock. Only its wall time counts, so results also age while the machine is suspended. Default: time.Now.
+	// Now is the clock. Only its wall time is used, so results also age while the machine is suspended. Default: time.Now.
 	Now func() time.Time
 }
 
@@ -87,10 +87,11 @@ const (
 	DefaultTimeout = 10 * time.Second
 )
 
-// GenerousTimeout is the Options.Timeout of our servers, which also set Options.Silence.
+// GenerousTimeout is the Options.Timeout that DCANN's servers use. It can be long because they also set Options.Silence, which
+// detects an unresponsive node early.
 const GenerousTimeout = 30 * time.Second
 
-// LongestStale is the limit for Options.MaxStale.
+// LongestStale is the largest allowed value of Options.MaxStale.
 const LongestStale = 24 * time.Hour
 
 // Resolver resolves identifiers. It is safe for concurrent use.
@@ -101,7 +102,7 @@ type Resolver struct {
 	answers *answerCache
 	fetcher *fetcher
 
-	searches budget // rate limit on asking all countries for a passport whose country has left the federation
+	searches budget // rate limit on querying all countries for a passport whose country has left the federation
 }
 
 // New returns a Resolver. It does no I/O, except that Options.Follow starts to poll in the background.

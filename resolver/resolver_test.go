@@ -45,7 +45,7 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
 		f.publish()
 		f.wantError(f.Alice, Gone, "erased")
-		f.wantError(moved, Unverifiable, "another country") // it does not say where to
+		f.wantError(moved, Unverifiable, "another country") // the node names no destination
 
 		// An outage. The erasure is still known.
 		f.node.Close()
@@ -122,7 +122,7 @@ func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
 	}
 }
 
-// After a provider has changed, the resolver asks once, and not for the whole history.
+// After a provider has changed, the resolver sends one request, for only the new part of the provider's history.
 func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
@@ -150,7 +150,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	})
 }
 
-// A node's bad response fails the lookup with the given kind and text. It never counts as evidence against the log.
+// A node's bad response fails the lookup with the given kind and text. It is never treated as evidence against the log.
 func TestHostileNodes(t *testing.T) {
 	t.Parallel()
 
@@ -334,7 +334,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
-	f.wantEndpoint(endpoint) // the resolver holds the policy and the vault now
+	f.wantEndpoint(endpoint) // caches the histories of the policy and the provider
 	signers := rogue.Must(proof.ParseTrust([]byte(f.trustFile)))
 
 	for id, want := range map[registry.ID]registry.Status{f.Alice: registry.Active, f.Vault: registry.Active, rogue.New().Alice: ""} {

@@ -29,8 +29,8 @@ func (f *fixture) restore(backup *rogue.Registry) {
 func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
-		again func(*fixture) // the attempt to repair it
-		vault Kind           // the error of the provider's lookup in between, if any
+		again func(*fixture) // the attempt to repair the loss
+		vault Kind           // the expected error of the provider's lookup before the repair, if any
 		then  string         // the strand's endpoint at the end, or why it is withheld
 	}{
 		"an update of the provider": {
@@ -98,7 +98,8 @@ func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
 	})
 }
 
-// A lost policy must not block the whole country. The resolver adopts the count of the new log, which is epoch 2.
+// A lost policy must not block the whole country. The resolver adopts the policy's entry count from the new log, whose timeline
+// number is 2.
 func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Alice)
@@ -115,7 +116,7 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 	})
 }
 
-// A bundle (the raw proof) cannot withhold a strand, so it is refused while it shows an acceptance known to be
+// A bundle (the raw proof) cannot withhold a strand, so Bundle fails while the proof shows an acceptance that is known to be
 // withdrawn.
 func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
@@ -129,7 +130,7 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 			f.Errorf("Bundle with the withdrawn acceptance: got %v, want %v", err, Unverifiable)
 		}
 
-		// That refusal does not evict the passport's answer.
+		// That failure does not evict the passport's cached answer.
 		requests := f.node.Requests.Load()
 		f.wantEndpoint(string(registry.CountryUnverifiable))
 		if f.node.Requests.Load() != requests {
@@ -166,7 +167,7 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 		f.proveRemoval()
 		f.advance(time.Minute)
 		f.restore(backup)
-		f.wantEndpoint(endpoint) // the key has accredited the vault before its removal
+		f.wantEndpoint(endpoint) // the key accredited the provider before it was removed
 
 		// The restored registry signs with the removed key.
 		f.advance(DefaultRefresh)
@@ -191,14 +192,14 @@ func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	first, stolen, next, successor := key(), key(), key(), key()
 
 	for i, step := range []struct {
-		held     []jws.Multikey // the keys of the policies that the resolver has already
+		held     []jws.Multikey // the keys of the policies that the resolver has cached
 		policies []jws.Multikey // the keys of the policies in the node's response
 		refused  []jws.Multikey
 	}{
 		// The resolver sees two policies, and then the third.
 		{held: nil, policies: []jws.Multikey{first, stolen}, refused: nil},
 		{held: []jws.Multikey{first, stolen}, policies: []jws.Multikey{next}, refused: nil},
-		// After the restore, the registry has only two: first the old ones, and then with another second policy.
+		// After the restore, the registry has only two policies: first the original two, then a different second one.
 		{held: nil, policies: []jws.Multikey{first, stolen}, refused: []jws.Multikey{first, stolen}},
 		{held: nil, policies: []jws.Multikey{first, successor}, refused: []jws.Multikey{first, stolen}},
 		// The registry has three policies again.

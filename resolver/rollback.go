@@ -13,12 +13,12 @@ import (
 )
 
 // This file detects rollbacks. A subject is a key of the registry's Merkle map: a record, a strand (a passport's pointer to a
-// vault), the country's policy, or the version of the root zone that the country follows. The resolver stores the highest
-// number of log entries that was proved for each subject, and refuses a proof of fewer.
+// vault), the country's policy, or the version of the root zone that the country follows. The resolver stores the highest number
+// of log entries that was proved for each subject, and rejects a proof of fewer.
 //
-// A registry that is restored from a backup starts a new log with a higher epoch, and may have lost its latest changes. Counts
-// carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired.
-// Package rollback has the rules.
+// A registry that is restored from a backup starts a new log with a higher timeline number, and may have lost its latest changes.
+// Counts carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired. The
+// rules are in package rollback.
 
 func (s countryStore) count(k merkle.Key) (rollback.HighWater, error) {
 	k = SubjectKey(s.country, k)
@@ -50,11 +50,11 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts buffers in l.pending the counts that an answer increases, and stores the marks (see marks.go) of its
-// records. If a restore has lost a change to a subject, that subject keeps its old count and is added to l.lost. The
-// error is errBehind if a concurrent call has proved a higher count.
+// collectCounts adds to l.pending the entry counts that the verified answer increases, and stores the repair marks of its records
+// (see marks.go). If a restore has lost a change to a subject, that subject keeps its old count and is added to l.lost. The error
+// is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
-	asked := merkle.RecordKey(string(id))
+	requested := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)
 
 	raised := map[merkle.Key]rollback.HighWater{}
@@ -75,7 +75,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 		}
 
 		next, err := merge(known, proved)
-		if err == nil && (k == asked || kinds[k] == rollback.Record && next != known) {
+		if err == nil && (k == requested || kinds[k] == rollback.Record && next != known) {
 			err = l.cache.saveMark(subject, a.Checkpoint, next != known)
 		}
 		if err != nil {
@@ -119,7 +119,7 @@ type loss struct {
 	count uint64             // the count before the restore
 	needs repair.Outstanding // for a record: what must be signed again
 
-	undecided bool // only the record's history can tell whether anything is lost
+	undecided bool // the record's full history is needed to decide whether anything is lost
 }
 
 // checkRestore reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
@@ -147,7 +147,8 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (pas
 	return false, nil
 }
 
-// raise stores a count. If the stored count is newer, raise leaves it unchanged and returns the error from merge.
+// raise stores a subject's proved entry count. If the stored count is newer, raise leaves it unchanged and returns the error from
+// merge.
 func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
@@ -162,7 +163,7 @@ func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal er
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// merge calls Count.Merge, and converts its errors to this package's errors.
+// merge calls HighWater.Merge, and converts its errors to this package's errors.
 func merge(known, proved rollback.HighWater) (rollback.HighWater, error) {
 	next, err := known.Merge(proved)
 	switch {

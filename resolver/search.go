@@ -19,11 +19,11 @@ import (
 // queries all other countries. The country that has left is called the ex-member here.
 
 const (
-	searchesAtOnce          = 16   // countries that one search asks at the same time
+	searchesAtOnce          = 16   // countries that one search queries concurrently
 	searchRequestsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
 )
 
-// The values of the argument budgeted of search.ask.
+// Named values for the budgeted argument of search.ask.
 const (
 	rateLimited = true
 	exempt      = false
@@ -77,7 +77,7 @@ type search struct {
 
 	mu      sync.Mutex // also serialises the calls of Query.Miss, the caller's own rate limit
 	best    *answer    // the answer with the longest history so far
-	failure error      // why a country that may have the passport gave no answer
+	failure error      // the error from a country that may have the passport
 }
 
 // found reports whether a country has proved that the passport lives there.
@@ -87,7 +87,8 @@ func (s *search) found() bool {
 	return s.best != nil && s.best.Status != registry.Moved
 }
 
-// askAll asks the countries in parallel. It cancels the rest once the passport is found, so a slow country causes no delay.
+// askAll queries the countries in parallel. It cancels the remaining queries once the passport is found, so a slow country causes
+// no delay.
 func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -106,11 +107,11 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 			return nil
 		})
 	}
-	_ = work.Wait() // ask keeps the failures
+	_ = work.Wait() // ask records failures in s.failure
 }
 
-// ask asks one country, and updates s.best or s.failure. It accepts only an answer whose history shows the move out of the
-// ex-member, with at least as many entries there as were proved before. An answer without a history is ignored: any country
+// ask queries one country, and updates s.best or s.failure. It accepts only an answer whose history shows the move out of
+// s.exMember, with at least as many entries there as were proved before. An answer without a history is ignored: any country
 // could claim that it has erased the passport, or deleted its history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
@@ -149,13 +150,14 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}
 }
 
-// supersedes reports whether a shows a later state of a passport than other. At equal length, an arrival beats a departure.
+// supersedes reports whether a shows a later state of the passport than other. If both have the same Seq, an arrival supersedes a
+// departure.
 func (a *answer) supersedes(other *answer) bool {
 	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved
 }
 
-// failureOf converts one country's failure to an error of the search. Unverifiable is kept only if the country has proved
-// that it has the passport's hash. Otherwise the country may be unrelated to the passport, and the kind is Unreachable.
+// failureOf converts one country's failure to the search's error. The kind stays Unverifiable only if the country has proved that
+// its log has entries for the passport. Otherwise the country may be unrelated to the passport, and the kind is Unreachable.
 func (s *search) failureOf(country registry.Country, e *Error) error {
 	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
 		"but the lookup there failed: %v",

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// shrunkFederation is a federation that xa has left, and in which xb cannot be asked.
+// shrunkFederation is a federation that country xa has left, and in which country xb is unreachable.
 type shrunkFederation struct{ Trust }
 
 func (f shrunkFederation) Registry(ctx context.Context, country registry.Country) (Registry, error) {
@@ -27,15 +27,15 @@ func (shrunkFederation) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", rogue.Country}
 }
 
-// Alice's country has left, so the resolver searches the others. It first asks a country for the hash of her identifier, and
-// for the record only if the country proves that it has that hash.
+// Alice's country has left the federation, so the resolver searches the others. It first queries a country by the hash of her
+// identifier, and requests the record only if the country proves that it has that hash.
 func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 	t.Parallel()
 	garbage := func(*fixture, *rogue.Registry) http.Handler { return respondWith(wire.TypeJSON, `{"v":1}`) }
 	for name, c := range map[string]struct {
 		hasHash  bool                                                   // whether the node proves that it has the hash
-		then     func(f *fixture, earlier *rogue.Registry) http.Handler // answers all other requests
-		kind     Kind                                                   // of the wanted error
+		then     func(f *fixture, earlier *rogue.Registry) http.Handler // handles all other requests
+		kind     Kind                                                   // the expected error kind
 		evidence bool                                                   // whether the error must carry evidence
 	}{
 		"a false bundle":                  {hasHash: true, then: garbage, kind: Unverifiable, evidence: false},
@@ -62,7 +62,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 			t.Cleanup(f.resolver.Close)
 			rogue.Must(0, f.resolver.saveHome(f.Alice, "xa"))
 
-			// Set up the node's answers.
+			// Set up the node's responses.
 			earlier := f.Fork()
 			f.Grow(1)
 			whole := f.Seal().Bundle(f.Alice, proof.Query{})
@@ -77,7 +77,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 
 			byHash := func(r *http.Request) bool { return c.hasHash && strings.HasPrefix(r.URL.Path, wire.PathSubjects) }
 			f.node.Show(routeIf(byHash, respondWith(wire.TypeJSON, string(hash.JSON())), then))
-			for _, hint := range []registry.Country{"xb", ""} { // the failure of xb comes first, then last
+			for _, hint := range []registry.Country{"xb", ""} { // with the hint, xb fails first; without it, xb fails last
 				if e := f.wantQueryError(Query{Hint: hint}, f.Alice, c.kind, "country xa has left"); (e.Lie != nil) != c.evidence {
 					t.Errorf("hint %q: got %v with the evidence %v, want evidence: %t", hint, e, e.Lie, c.evidence)
 				}

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's
-// signed checkpoint and the country's policy. Bundles that were prefetched in one request, a group, have the same checkpoint
-// and policy. They share one sharedChecks, so each check runs once for the group. With Options.ExclusiveCache, so do all
-// bundles under one seal.
+// sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's signed
+// checkpoint and the country's policy. Bundles that were prefetched in one request have the same checkpoint and policy, so they
+// share one sharedChecks, and each check runs once for all of them. With Options.ExclusiveCache, all bundles with the same seal
+// share one.
 type sharedChecks struct {
 	*proof.Verifier
 	noFork    memo[struct{}]             // checks that there is no evidence of a fork
@@ -20,7 +20,8 @@ type sharedChecks struct {
 	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
-// sealCache has the checks of a country's latest seal, so that the log's and witnesses' signatures are verified only once.
+// sealCache caches the sharedChecks of a country's latest seal, so that the log's and witnesses' signatures are verified only
+// once.
 type sealCache struct {
 	passed registry.Memory
 
@@ -30,8 +31,8 @@ type sealCache struct {
 	checks  *sharedChecks
 }
 
-// checksOf returns the checks of b's seal. A memo does not see what other processes write. So unless the store is exclusive, each
-// call returns empty memos.
+// checksOf returns the sharedChecks for b's seal. A memo cannot detect writes by other processes, so unless the store is
+// exclusive, each call returns empty memos and shares only the Verifier.
 func (c *sealCache) checksOf(b *proof.Bundle, signers *proof.Trust, s *store) *sharedChecks {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,12 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
-// Lookups under one seal share their comparison with the stored checkpoint. A node then shows a fork, and returns to that seal.
+// Lookups with the same seal share one comparison with the stored checkpoint. A node shows a fork, and then serves the original
+// seal again. The shared result must not hide the fork.
 func TestSharedSealChecksNoticeFork(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		exclusive bool
-		finder    func(*fixture) *Resolver // sees the fork
+		finder    func(*fixture) *Resolver // returns the resolver that sees the fork
 	}{
 		"the same resolver sees it": {true, func(f *fixture) *Resolver { return f.resolver }},
 		"another resolver on the cache sees it": {false, func(f *fixture) *Resolver {
@@ -51,7 +52,7 @@ func TestSharedSealChecksNoticeFork(t *testing.T) {
 	}
 }
 
-// A batch keeps the checks of its seal, while a single lookup finds the fork under another.
+// A batch has already verified its seal when a separate lookup detects a fork. The batch's remaining lookups must fail too.
 func TestPrefetchedBundlesAreRefusedAfterFork(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.options.ExclusiveCache = true

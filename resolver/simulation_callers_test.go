@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file has the callers of the simulation. Each checks every result that it gets.
+// This file defines the simulation's callers. Each caller checks every result that it gets.
 
 type workload string
 
@@ -31,13 +31,13 @@ const (
 
 const batchSize = 30
 
-// call is the experience of one caller.
+// call records the outcome of one caller's lookup, including its retries.
 type call struct {
 	began time.Time
 	took  time.Duration
 	size  int
-	stale bool  // one of its results was
-	err   error // of its last try
+	stale bool  // at least one result was stale
+	err   error // the error of the last attempt
 }
 
 func (c call) String() string {
@@ -51,7 +51,7 @@ func (r *run) idle() {
 	}
 }
 
-// load starts the workload's callers for a while, and waits for them. Each retries for up to retry.
+// load starts the workload's callers for the duration lasts, and waits for them. Each caller retries for up to retry.
 func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	const tick = 500 * time.Millisecond
 	if r.workload == afterPause {
@@ -91,7 +91,8 @@ func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	return calls
 }
 
-// uncachedLoad starts so many single lookups a second for a while, and waits for them. None is cached, and none is retried.
+// uncachedLoad starts perSecond single lookups per second for the duration lasts, and waits for them. None is served from the
+// cache, and none is retried.
 func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
 	interval := time.Duration(float64(time.Second) / perSecond)
 	calls := make([]call, lasts/interval)
@@ -114,7 +115,7 @@ func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
 	return calls
 }
 
-// lookUpWithRetries asks again for the rows that lack their endpoint, after their Retry-After.
+// lookUpWithRetries looks up ids, and retries those that returned no endpoint for up to retry. It honours Retry-After.
 func (r *run) lookUpWithRetries(ids []registry.ID, retry time.Duration) call {
 	c := call{began: time.Now(), size: len(ids)}
 	for {
@@ -148,7 +149,7 @@ type row struct {
 	err    error
 }
 
-// lookUp makes one try, which is a batch for several identifiers.
+// lookUp makes one attempt to resolve ids, as a batch if there are several, and checks the results.
 func (r *run) lookUp(ctx context.Context, ids []registry.ID) (rows []row) {
 	floors := r.home.floor(ids)
 	switch {
@@ -191,7 +192,7 @@ func resolveList(ctx context.Context, c *client.Client, ids []registry.ID) (rows
 	return rows
 }
 
-// find calls the Go package.
+// find resolves ids by calling Resolver.Find directly, without the HTTP server.
 func (r *run) find(ctx context.Context, ids []registry.ID) []row {
 	var dids []string
 	for _, id := range ids {

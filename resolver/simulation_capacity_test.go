@@ -9,18 +9,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file limits what the servers of the simulation can do: their speed, their throughput and their quota.
+// This file models the capacity of the simulated servers: their response time, throughput and rate limit.
 
-// capacity has the limits of the servers. The zero value has none. network.mu guards it.
+// capacity holds the limits of the simulated servers. The zero value means no limits. network.mu guards it.
 type capacity struct {
-	fastest, slowest time.Duration // a response takes a random time between these, besides the round trip
+	fastest, slowest time.Duration // range of the random response time, on top of the round trip
 
-	// Each node of xz works off its queue in order. Like a real one, it also serves the requests whose clients have gone.
+	// serviceTime is the time that a node of xz needs per request. Each node processes its queue in order and, like a real node,
+	// also serves requests whose clients have disconnected.
 	serviceTime time.Duration
 	busyUntil   map[string]time.Time // by node
-	turn        int                  // of the balancer
+	turn        int                  // the load balancer's round-robin counter
 
-	quota *limit.Buckets[string] // by URL of xz
+	quota *limit.Buckets[string] // one bucket per URL of country xz
 }
 
 func (n *network) setResponseTimes(fastest, slowest time.Duration) {
@@ -30,7 +31,7 @@ func (n *network) setResponseTimes(fastest, slowest time.Duration) {
 	n.capacity.slowest = slowest
 }
 
-// setThroughput lets each node of xz serve so many requests a second.
+// setThroughput limits each node of xz to perSecond requests per second.
 func (n *network) setThroughput(perSecond int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -47,7 +48,7 @@ func (n *network) pause(lasts time.Duration, nodes ...string) {
 	}
 }
 
-// enqueue returns how long a new request stays at a server.
+// enqueue adds a request to a server's queue, and returns the time until it is served.
 func (c *capacity) enqueue(server string) time.Duration {
 	if c.serviceTime == 0 || !strings.HasPrefix(server, "xz") {
 		return 0
@@ -62,7 +63,8 @@ func (c *capacity) occupy(node string, work time.Duration) time.Duration {
 	return wait
 }
 
-// setQuota lets the URLs of xz together accept so many requests a second. Each saves up at most two seconds of its share.
+// setQuota rate-limits the URLs of xz to perSecond requests per second in total. Each URL allows a burst of two seconds of its
+// share.
 func (n *network) setQuota(perSecond float64) {
 	if n.setup.topology == threeURLs {
 		perSecond /= 3
@@ -73,7 +75,8 @@ func (n *network) setQuota(perSecond float64) {
 	n.capacity.quota = limit.NewBuckets[string](perSecond, 2*perSecond)
 }
 
-// withinQuota charges a request to the quota. As at a real node, a bulk request leaves a debt.
+// withinQuota charges a request to the quota, and reports whether it is allowed. As at a real node, a bulk request costs extra
+// and can overdraw the quota.
 func (n *network) withinQuota(server string, r *http.Request) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

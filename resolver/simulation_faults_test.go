@@ -41,14 +41,14 @@ const forever = 24 * time.Hour
 // fault is one entry of a run's fault schedule.
 type fault struct {
 	kind        faultKind
-	servers     string // a prefix of their names: "xz" is a country, "xz1" one of its nodes, and "" includes the witness
+	servers     string // server name prefix: "xz" is a country, "xz1" one of its nodes, and "" includes the witness
 	from, until time.Time
-	share       float64 // of the requests; 1 also affects new connections
-	nth         int     // if not 0, only this request is affected
+	share       float64 // fraction of requests affected; 1 also affects new connections
+	nth         int     // if not 0, only the nth request is affected
 	retryAfter  int     // of a 429, in seconds; the default is 1
 
 	seen   int
-	struck string // the first request that it has affected
+	struck string // the first request that the fault affected
 }
 
 func (f *fault) String() string {
@@ -60,7 +60,7 @@ func (f *fault) covers(server string) bool {
 	return strings.HasPrefix(server, f.servers) && !time.Now().Before(f.from) && time.Now().Before(f.until)
 }
 
-// schedule adds a fault of all requests to some servers, from now on.
+// schedule adds a fault that affects all requests to the given servers, starting now.
 func (n *network) schedule(kind faultKind, servers string, lasts time.Duration) {
 	n.add(fault{kind: kind, servers: servers, from: time.Now(), until: time.Now().Add(lasts), share: 1})
 }
@@ -71,7 +71,7 @@ func (n *network) add(f fault) {
 	n.faults = append(n.faults, &f)
 }
 
-// faultOf returns the fault of a request. It is zero if there is none.
+// faultOf returns the fault that affects a request, or the zero fault if there is none.
 func (n *network) faultOf(server string, r *http.Request) fault {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,7 +95,7 @@ func (n *network) has(kind faultKind, server string) bool {
 	return slices.ContainsFunc(n.faults, func(f *fault) bool { return f.kind == kind && f.share == 1 && f.covers(server) })
 }
 
-// deliver sends a healthy server's response through the fault. A lost response stays lost after the fault has ended.
+// deliver writes a healthy server's response, altered by the fault. A lost response stays lost after the fault has ended.
 func (f fault) deliver(w http.ResponseWriter, r *http.Request, healthy *httptest.ResponseRecorder) {
 	switch f.kind {
 	case noResponse, frozen:
@@ -124,9 +124,9 @@ func (f fault) deliverBody(w http.ResponseWriter, r *http.Request, body *bytes.B
 		return
 	}
 
-	piece := body.Len()/10 + 1
+	chunk := body.Len()/10 + 1
 	for f.kind == slowBody && body.Len() > 0 && timeutil.Sleep(r.Context(), 500*time.Millisecond) {
-		w.Write(body.Next(piece))
+		w.Write(body.Next(chunk))
 		w.(http.Flusher).Flush()
 	}
 	w.Write(body.Bytes())

@@ -28,8 +28,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file has the network of the simulation: real TLS and HTTP connections in memory, with DNS, load balancers and latency.
-// It loses no packets; the suite distance does that.
+// This file implements the simulation's network: real TLS and HTTP connections in memory, with DNS, load balancers and latency.
+// It drops no packets; the end-to-end suite "distance" tests packet loss.
 
 type topology string
 
@@ -42,7 +42,8 @@ const (
 
 var oneURL = []topology{threeAddresses, requestBalancer, connectionBalancer}
 
-// network has the servers xz0, xz1 and xz2 with their balancer, the same for xa, and a witness. A server's name is its address.
+// network simulates the nodes xz0, xz1 and xz2 with their load balancer, the same for country xa, and a witness. A server's name
+// is its address.
 type network struct {
 	t          *testing.T
 	setup      setup
@@ -89,7 +90,7 @@ func newNetwork(t *testing.T, s setup, registries map[string]*busyRegistry) *net
 		}
 	}
 
-	// Nobody accepts these connections, like those of a stopped process.
+	// This listener never accepts its connections, like that of a stopped process.
 	unaccepted := memnet.Listen()
 	n.listeners[string(frozen)] = unaccepted
 	t.Cleanup(func() { unaccepted.Close() })
@@ -115,7 +116,7 @@ func (n *network) listen(name string) {
 	n.t.Cleanup(func() { server.Close() })
 }
 
-// balance returns one of its nodes for a balancer, and otherwise the server itself.
+// balance picks one of a load balancer's nodes. If server is not a load balancer, it returns server.
 func (n *network) balance(server string) string {
 	if n.registries[server] == nil {
 		return server
@@ -235,7 +236,7 @@ func (n *network) respond(server string, lags bool, w http.ResponseWriter, r *ht
 		return
 	}
 
-	// A node catches up before a linearizable read, and before it serves a tile.
+	// A lagging node catches up before a linearizable read, and before it serves a tile.
 	lag := 0
 	if lags && !r.URL.Query().Has(wire.ParamConsistency) && !strings.HasPrefix(r.URL.Path, wire.PathTiles) {
 		lag = 3
@@ -243,7 +244,7 @@ func (n *network) respond(server string, lags bool, w http.ResponseWriter, r *ht
 	resolver.WithConsistencyProof(n.registries[server[:2]].view(lag))(w, r)
 }
 
-// takeTraffic returns the traffic since its last call.
+// takeTraffic returns the traffic since the previous call, and resets the counters.
 func (n *network) takeTraffic() traffic {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the registries of the simulation, which accept writes all the time, and checks results against them.
+// This file defines the simulation's registries, which accept writes continuously, and checks results against them.
 
 const (
 	customerCount = 150
@@ -32,7 +32,8 @@ type population struct {
 	witness      *witness.Cosigner
 }
 
-// initialPopulation is first called at the start of a bubble. All bubbles start at the same virtual time.
+// initialPopulation builds the population once, at the start of the first synctest bubble that needs it. Other bubbles can reuse
+// it, because all start at the same virtual time.
 var initialPopulation = sync.OnceValue(func() population {
 	p := population{home: rogue.New(), abroad: rogue.NewIn("xa")}
 	p.witness = rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
@@ -48,14 +49,14 @@ var initialPopulation = sync.OnceValue(func() population {
 	return p
 })
 
-// busyRegistry changes one of its passports before each checkpoint.
+// busyRegistry is a registry that changes one of its passports before each checkpoint.
 type busyRegistry struct {
 	mu       sync.Mutex
 	state    *rogue.Registry
 	random   *rand.Rand
 	ids      []registry.ID
 	views    []rogue.View              // oldest first
-	versions map[registry.ID][]version // after the create
+	versions map[registry.ID][]version // each passport's versions after its create operation
 	returned map[registry.ID]uint64    // the highest sequence number that a caller has seen
 }
 
@@ -69,7 +70,7 @@ func newBusyRegistry(initial *rogue.Registry, ids []registry.ID, seed uint64) *b
 		versions: map[registry.ID][]version{}, returned: map[registry.ID]uint64{}}
 }
 
-// view returns the state of a node that is so many checkpoints behind.
+// view returns the state of a node that is lag checkpoints behind.
 func (b *busyRegistry) view(lag int) rogue.View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -90,7 +91,8 @@ func (b *busyRegistry) write() {
 	b.versions[id] = append(b.versions[id], version{b.state.Head(id).Name, v.Time})
 }
 
-// floor returns the sequence numbers below which a later result would be a rollback.
+// floor returns, for each identifier, the highest sequence number that a caller has seen. A later result below it would be a
+// rollback.
 func (b *busyRegistry) floor(ids []registry.ID) (seqs []uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -100,7 +102,7 @@ func (b *busyRegistry) floor(ids []registry.ID) (seqs []uint64) {
 	return seqs
 }
 
-// check returns what is wrong with a result for id.
+// check returns an error if got is not a correct result for id, or if its sequence number is below floor.
 func (b *busyRegistry) check(id registry.ID, got *wire.Record, floor uint64) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

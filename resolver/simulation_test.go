@@ -20,7 +20,7 @@ import (
 
 // This file sets up one run of the simulation. contract_test.go has the scenarios.
 
-// frontEnd is the way in which callers reach the resolver. Each has its default settings.
+// frontEnd is the interface through which callers use the resolver. Each front end runs with its default settings.
 type frontEnd string
 
 const (
@@ -29,7 +29,7 @@ const (
 	command    frontEnd = "the Go package with the options of dcann resolve --keep-going"
 )
 
-// setup is what a seed chooses, apart from the faults.
+// setup holds the parameters that a seed selects at random, apart from the faults.
 type setup struct {
 	seed      uint64
 	frontEnd  frontEnd
@@ -46,7 +46,7 @@ func between(random *rand.Rand, least, most time.Duration) time.Duration {
 	return least + time.Duration(random.Int64N(int64(most-least)+1)).Truncate(time.Millisecond)
 }
 
-// run is one seed of one scenario. A scenario may change the setup before it calls start.
+// run is one execution of a scenario with one seed. A scenario may change the setup before it calls start.
 type run struct {
 	*testing.T
 	setup
@@ -103,7 +103,7 @@ func (r *run) start() {
 	r.client = r.newClient(0)
 }
 
-// startWarm also makes the first contact with each country.
+// startWarm calls start, and then warms up the resolver with a first lookup in each country.
 func (r *run) startWarm() {
 	r.start()
 	r.lookUpWithRetries(r.take(2), time.Minute)
@@ -145,7 +145,7 @@ func (r *run) options() (o resolver.Options) {
 	return o
 }
 
-// take returns the next n customers. They are not cached, until the list wraps around.
+// take returns the next n passports. They are not in the resolver's cache, unless the list has wrapped around.
 func (r *run) take(n int) (ids []registry.ID) {
 	for range n {
 		ids = append(ids, r.customers[r.next%len(r.customers)])

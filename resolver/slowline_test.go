@@ -18,23 +18,23 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// slowLine is a transport whose answers share a bandwidth. It carries a piece of one answer at a time, and takes them in turn.
+// slowLink is a transport whose responses share a limited bandwidth. It sends them round-robin, one chunk at a time.
 type slowLine struct {
 	next   http.RoundTripper
-	piece  int           // in bytes
-	each   time.Duration // for 1,000 bytes
+	piece  int           // chunk size in bytes
+	each   time.Duration // time to send 1,000 bytes
 	turn   chan struct{}
-	proofs atomic.Int64 // of records, in all answers
+	proofs atomic.Int64 // number of record proofs in all responses
 }
 
-// useSlowLine gives the resolver a line of so many bytes a second. Like a real one, it has made its first contact.
-func (d *distant) useSlowLine(perSecond, piece int) *slowLine {
-	line := &slowLine{next: d, piece: piece, each: 1000 * time.Second / time.Duration(perSecond), turn: make(chan struct{}, 1)}
-	d.options.Transport = line
+// useSlowLink restarts the resolver on a link of perSecond bytes per second, and warms it up with a first lookup.
+func (d *distant) useSlowLine(perSecond, chunkSize int) *slowLine {
+	link := &slowLine{next: d, piece: chunkSize, each: 1000 * time.Second / time.Duration(perSecond), turn: make(chan struct{}, 1)}
+	d.options.Transport = link
 	d.restart()
 	d.mustResolve(d.Vault)
-	line.proofs.Store(0)
-	return line
+	link.proofs.Store(0)
+	return link
 }
 
 func (l *slowLine) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -78,13 +78,13 @@ func (l *slowLine) carry(r *http.Request, text []byte, to io.Writer, begun chan<
 	defer begin()
 
 	for len(text) > 0 && err == nil {
-		piece := text[:min(len(text), l.piece)]
-		text = text[len(piece):]
+		chunk := text[:min(len(text), l.piece)]
+		text = text[len(chunk):]
 
 		l.turn <- struct{}{}
-		for len(piece) > 0 && err == nil {
-			packet := piece[:min(len(piece), 1000)]
-			piece = piece[len(packet):]
+		for len(chunk) > 0 && err == nil {
+			packet := chunk[:min(len(chunk), 1000)]
+			chunk = chunk[len(packet):]
 			if err = pause(r.Context(), l.each); err == nil {
 				begin()
 				_, err = to.Write(packet)
@@ -95,10 +95,11 @@ func (l *slowLine) carry(r *http.Request, text []byte, to io.Writer, begun chan<
 	return err
 }
 
-// wholeAnswers makes a slowLine carry one answer after the other, as a single connection does.
+// wholeResponses is a chunk size that makes a slowLink send each response completely before the next, as a single connection
+// does.
 const wholeAnswers = 1 << 30
 
-// passports creates and publishes so many passports.
+// passports creates and publishes n passports, and returns their identifiers.
 func (d *distant) passports(n int) (dids []string) {
 	key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
 	for i := range n {
@@ -109,7 +110,7 @@ func (d *distant) passports(n int) (dids []string) {
 	return dids
 }
 
-// Most of the lookups get their first byte long after Options.Silence.
+// At the busy node, most lookups get their first byte long after Options.Silence, because they queue behind other responses.
 func TestBreakerOpensForSilentNodeAndNotForBusyOne(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(20)
@@ -150,28 +151,29 @@ func (d *distant) resolveBatch(dids []string) error {
 	defer q.Batch.Close()
 
 	errs := make([]error, len(dids))
-	places := make(chan struct{}, workers)
+	slots := make(chan struct{}, workers)
 	var all sync.WaitGroup
 	for i, did := range dids {
-		places <- struct{}{}
+		slots <- struct{}{}
 		all.Go(func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			_, errs[i] = d.resolver.Find(d.Context(), did, q)
 		})
-		time.Sleep(time.Microsecond) // keeps the order
+		time.Sleep(time.Microsecond) // start the lookups in order
 	}
 	all.Wait()
 	return errors.Join(errs...)
 }
 
-// One full group would take longer than Options.Timeout on this line. Meanwhile, single lookups change the preferred node.
+// One full-size prefetch request would take longer than Options.Timeout on this link. Meanwhile, the preferred node keeps
+// changing, as single lookups would change it.
 func TestBatchOverSlowLineFetchesEachProofOnce(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(200)
 		d.nodes = append(d.nodes, "http://second")
 		d.serve("second", d.publish())
 		d.options.Timeout = DefaultTimeout
-		line := d.useSlowLine(15_000, 1000)
+		link := d.useSlowLine(15_000, 1000)
 
 		d.measure(func() {
 			if err := d.resolveBatch(dids); err != nil {
@@ -184,7 +186,7 @@ func TestBatchOverSlowLineFetchesEachProofOnce(t *testing.T) {
 			}
 		})
 
-		if got := line.proofs.Load(); got != int64(len(dids)) {
+		if got := link.proofs.Load(); got != int64(len(dids)) {
 			d.Errorf("the nodes have sent %d proofs, want one for each of %d passports", got, len(dids))
 		}
 	})
@@ -205,7 +207,8 @@ func TestBatchDoesNotWaitForSilentCountry(t *testing.T) {
 	})
 }
 
-// A proxy refuses some requests at once, and leaves another one with a node that hangs.
+// A proxy rejects some requests immediately, and forwards another to a node that hangs. The quick errors must not reset that
+// request's idle timeout.
 func TestProxyErrorsDoNotHideSilence(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.options.Backoff = false

@@ -10,9 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file tells cheaply whether a result is still current. The store has an array of version counters, called slots. Each
-// key of the Cache hashes to a slot, and each write increments that slot. A Stamp lists the slots that were read for a result,
-// with their versions. If none has changed, and neither time nor the trusted keys rule it out, the result still holds.
+// This file provides a cheap check of whether a result is still current. The store has an array of version counters, called
+// slots. Each key of the Cache hashes to a slot, and each write increments that slot. A Stamp lists the slots that were read for
+// a result, with their versions. The result is current if no slot has changed, its TTL has not expired, and the trusted keys are
+// the same.
 
 // Stamp records the dependencies of a cached result, like an ETag. A server can keep its rendering of the result for as long
 // as Resolver.Current reports true. A Stamp does not detect writes of other processes to the Cache. The zero Stamp is never
@@ -54,7 +55,8 @@ func (s *Stamp) addDependency(good period, country registry.Country, reg Registr
 	}
 }
 
-// Current reports whether Find would return the same result again. It reads nothing from the Cache.
+// Current reports whether the result that produced s is still current, so that Find would return it again. It reads nothing from
+// the Cache.
 func (r *Resolver) Current(s *Stamp) bool {
 	if s.invalid || !r.store.unchanged(s) {
 		return false

@@ -5,14 +5,14 @@ import "github.com/dcann/dcann/registry"
 // BreakerState is the state of a country's circuit breaker: see Options.Backoff.
 type BreakerState int
 
-// The states, from good to bad.
+// The circuit breaker's states, from healthy to unhealthy.
 const (
 	BreakerClosed   BreakerState = iota // lookups go to the country
-	BreakerHalfOpen                     // one lookup probes whether its outage has ended, or the next one will
+	BreakerHalfOpen                     // one lookup is probing the country, or the next lookup will
 	BreakerOpen                         // no lookup goes to the country
 )
 
-// CountryStats describes a resolver's traffic to one country. The counts start at New.
+// CountryStats describes a resolver's traffic to one country. The counters are totals since the Resolver was created.
 type CountryStats struct {
 	Copies   uint64 // hedged requests: copies of a stalled request, on another connection
 	Attempts uint64 // hedged lookups: parallel attempts at another URL while the first is slow

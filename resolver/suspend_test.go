@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// These tests run in real time, because the times of synctest have no monotonic reading.
+// These tests run in real time, because synctest's clock has no monotonic reading.
 
-// newSuspendingFixture returns a fixture in which advance suspends the resolver's machine.
+// newSuspendingFixture returns a fixture whose advance method simulates a suspend of the resolver's machine.
 func newSuspendingFixture(t *testing.T) *fixture {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -27,7 +27,7 @@ func TestFollowedAnswerAgesDuringSuspend(t *testing.T) {
 	f.restart()
 	f.mustResolve(f.Alice)
 
-	// Only a poll after the fetch extends the answer.
+	// Wait for a poll after the fetch, since only such a poll extends the answer's TTL.
 	fetched := time.Now()
 	testkit.Eventually(t, "a poll", func() bool {
 		return f.resolver.fetcher.followers.of(rogue.Country).state.Load().polled.After(fetched)

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// If node a has not answered after two seconds, the resolver also asks node b, and takes the first answer. The next
-// lookup starts with the node that answered. The clock is virtual, so the durations are exact.
+// If node a has not responded after two seconds, the resolver also queries node b, and uses the first response. The next lookup
+// starts with the node that responded. The clock is virtual, so the durations are exact.
 func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		for _, tt := range []struct {
 			name   string
-			delays map[string]time.Duration // of each node's responses
+			delays map[string]time.Duration // response delay by node
 			want   []time.Duration          // how long the first and the second lookup take
 		}{
 			{

@@ -15,15 +15,15 @@ import (
 // This file defines where a resolver learns each country's nodes and keys. There are two sources: a trust file that the user
 // supplies (Pinned), and the root zone, which is the federation's signed list of all countries. Demanding combines them.
 
-// Trust tells a resolver which nodes to ask, and which signatures to require. It must be safe for concurrent use.
-// [Pinned] returns one, and a federation.Follower is one.
+// Trust tells a resolver which nodes to query, and which signatures to require. It must be safe for concurrent use. [Pinned]
+// returns a Trust, and federation.Follower implements it.
 type Trust interface {
 	// Registry returns a country's nodes and keys. It is called for every Resolve, so it must be fast. An *Error is
 	// returned to the caller unchanged.
 	Registry(ctx context.Context, country registry.Country) (Registry, error)
 }
 
-// Registry is the registry of one country.
+// Registry describes one country's registry: the nodes to query, and the keys to trust.
 type Registry struct {
 	Nodes   []string     // base URLs, at least one; none of them needs to be honest
 	Signers *proof.Trust // the keys of the log and of its witnesses, and the quorum
@@ -52,12 +52,12 @@ func (r Registry) trustVersion() trustVersion {
 	return trustVersion{r.Signers.Sum(), r.Zone.Version}
 }
 
-// Federation is a Trust that knows which countries have left the federation. It lets a resolver find a passport that has
-// moved through such a country. A federation.Follower is one.
+// Federation is a Trust that also reports which countries have left the federation. It lets a resolver find a passport that has
+// moved through such a country. federation.Follower implements it.
 type Federation interface {
 	Trust
 
-	// Remaining returns the countries that can still be asked, if the given country has left the federation. Otherwise it
+	// Remaining returns the countries that can still be queried, if the given country has left the federation. Otherwise it
 	// returns nil.
 	Remaining(left registry.Country) []registry.Country
 }
@@ -69,9 +69,8 @@ func remaining(t Trust, left registry.Country) []registry.Country {
 	return nil
 }
 
-// Pinned returns the Trust of one trust file (C2SP tlog-policy; package proof has an example). nodes are the
-// base URLs to ask. Without them, the addresses in the file's log lines are asked. The error's kind is
-// Invalid.
+// Pinned returns a Trust that is based on one trust file (C2SP tlog-policy; package proof has an example). nodes are the base
+// URLs to query. If none are given, it uses the URLs in the file's log lines. The error's kind is Invalid.
 func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	signers, err := proof.ParseTrust(trustFile)
 	if err != nil {
@@ -156,8 +155,8 @@ func (d demanding) Remaining(left registry.Country) []registry.Country {
 	return remaining(d.Trust, left)
 }
 
-// signersIn combines the signers with a country's root zone. It returns the same pointer while the zone is unchanged, because
-// the resolver's in-memory caches compare that pointer, and take a new one for a change of keys.
+// signersIn combines the trust file's signers with a country's root zone. It returns the same pointer while the zone is
+// unchanged, because the resolver's in-memory caches treat a new pointer as a change of keys.
 func (d demanding) signersIn(z *proof.Zone, country registry.Country) *proof.Trust {
 	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
 		return known.(*proof.Trust)

@@ -14,7 +14,7 @@ import (
 
 // This file compares the resolver's root zone with the version that a registry has recorded in its log. The root zone is the
 // signed list of all countries and their keys, which a board publishes. Each registry logs the version that it follows. So a
-// resolver can notice that its own copy is out of date, or that it was shown another zone than the registry was.
+// resolver can notice that its own copy is out of date, or that it was shown a different zone from the registry's.
 
 // Zone describes the root zone that a Registry came from.
 type Zone struct {
@@ -22,10 +22,10 @@ type Zone struct {
 	Stale   bool   // its timestamp has expired
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone.
-	// The parameter key identifies that key or that zone, and have is this zone's version. IsNewest may refresh the
-	// zone. It returns true if a refresh since key was first seen has found no newer zone. Only then is the node's
-	// answer treated as Unverifiable. A nil IsNewest counts as true.
+	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. key
+	// identifies the unknown key or the newer zone, and have is this zone's version. IsNewest may refresh the zone. It returns
+	// true if a refresh that ran after key was first seen found no newer zone. Only then is the node's answer treated as
+	// Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -149,8 +149,9 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 	}
 }
 
-// Inspect checks a registry as a whole. It verifies the present checkpoint, compares it with those of the
-// witnesses again, and returns which zone the registry follows. The errors are those of Resolve.
+// Inspect checks a country's registry without looking up a record. It verifies the current checkpoint, compares it with the
+// witnesses' latest checkpoints, and returns its proof and the root zone version that the registry follows. It returns the same
+// errors as Resolve.
 func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Proof, z registry.ZoneVersion, _ error) {
 	reg, err := r.trust.Registry(ctx, country)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // This file handles a lookup that may have failed only because the resolver's root zone is out of date. The lookup waits for a
-// refresh. If that brings a newer zone, answerCache.fetch asks again.
+// refresh. If the refresh finds a newer zone, answerCache.fetch retries.
 
 // diagnoseZone refreshes the root zone if a failure suggests that there is a newer one. It returns the error to report.
 func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
@@ -27,7 +27,7 @@ func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
 	}
 	l.zone.Behind()
 	if l.zone.IsNewest != nil {
-		l.zone.IsNewest(ctx, l.url, sign, l.zone.Version) // without a newer zone, the failure stays an outage
+		l.zone.IsNewest(ctx, l.url, sign, l.zone.Version) // if there is no newer zone, the failure remains an outage
 	}
 	return failure
 }
@@ -54,7 +54,7 @@ func (l *lookup) signOfNewerZone(failure error) string {
 		return ""
 	}
 
-	c, _ := l.refused.Checkpoint() // verify has parsed it
+	c, _ := l.refused.Checkpoint() // cannot fail: verification has parsed it
 	signatures := signaturesOf(c)
 	known := 1 // the log's own signature
 	for _, w := range l.signers.Witnesses(c.Origin) {
@@ -74,9 +74,9 @@ func (l *lookup) signOfNewerZone(failure error) string {
 	return strings.Join(names, " ")
 }
 
-// diagnoseUnknownKey decides whether a refusal may be due to an outdated root zone. The board admits a key before a registry
-// uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
-// has not admitted it. Any other error is returned unchanged.
+// diagnoseUnknownKey decides whether a verification failure may be due to an outdated root zone. The board admits a key before a
+// registry uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the
+// board has not admitted it. Any other error is returned unchanged.
 func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
 	key := l.unknownKeyIn(l.refused)
@@ -91,9 +91,9 @@ func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	l.zone.Behind()
 	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
 		key = cause.Detail // the detail names the key
-		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
+		// The registry may prove that it follows a newer zone. If the node does not respond, report an outage.
 		a, err := l.proveZone(ctx)
-		err = l.flushCounts(err) // stores what was proved
+		err = l.flushCounts(err) // store the entry counts that were proved
 		zoneProved := a != nil   // err then usually says how the two zones differ
 		if err != nil && (zoneProved || classify(err).Kind.outage()) {
 			return err

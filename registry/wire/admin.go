@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The paths of the admin API. A node serves them at a separate address.
+// The paths of the admin API, which a node serves on its admin socket.
 const (
 	PathPolicy         = "/policy"
 	PathClusterVersion = "/level"
@@ -20,7 +20,7 @@ const (
 	PathRemove         = "/cluster/remove"
 	PathTransfer       = "/cluster/transfer"
 	PathCheck          = "/cluster/check"
-	PathClock          = "/cluster/clock" // GET: the time on this node; POST: confirms it
+	PathClock          = "/cluster/clock" // GET: the node's time; POST: confirm that it is correct
 	PathOverrule       = "/cluster/overrule"
 
 	PathHistories = "/histories" // GET: HistoryCheck
@@ -31,14 +31,14 @@ type Overrule struct {
 	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups stands for the backup files that have later writes than a voter.
+// OverruleBackups, as Overrule.Witness, overrides the objection of backup files that contain later writes than a voter has.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
 type Join struct {
 	Address string `json:"address"` // host:port where the other nodes reach it
 	Name    string `json:"name"`
-	Replica bool   `json:"replica"` // it never votes
+	Replica bool   `json:"replica"` // join as a permanent non-voter
 }
 
 // Remove removes a member from the cluster.
@@ -51,7 +51,7 @@ type Transfer struct {
 	To string `json:"to"` // a voter; if empty, the one with the most entries
 }
 
-// Check compares the states of all members.
+// Check is a request to compare the states of all members.
 type Check struct {
 	Full bool `json:"full"` // also read all rows from disk
 }
@@ -62,7 +62,7 @@ type Overview struct {
 	Node           string `json:"node"`             // name of the node that answered
 	Leader         string `json:"leader,omitempty"` // name; empty if no leader is known
 	Term           uint64 `json:"term"`
-	Commit         uint64 `json:"commit"` // commit index that Node knows
+	Commit         uint64 `json:"commit"` // commit index as known to Node
 	ClusterVersion uint32 `json:"level"`
 
 	// Removed says that Node is no longer a cluster member. The overview then has only Node's local view.
@@ -79,7 +79,7 @@ type Overview struct {
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 
-	// NoWitness repeats the warning that the registry runs without witnesses, if Warnings has it.
+	// NoWitness is a copy of the no-witness warning, if Warnings contains that warning.
 	NoWitness string `json:"noWitness,omitempty"`
 
 	// Notes are findings that may be intentional, or that are harmless by themselves.
@@ -114,12 +114,13 @@ type RecordedBackup struct {
 	Time Time   `json:"time"`
 }
 
-// RestoreLoss says what the last restore or recovery has lost of the log that it ended.
+// RestoreLoss reports how many entries of the previous log were lost in the last restore or recovery.
 type RestoreLoss struct {
-	Log string `json:"log"` // origin of that log
+	Log string `json:"log"` // origin of the previous log
 
-	// Lost counts the entries, seals included, that Witness has cosigned after the last one that the registry is known to have
-	// kept. Witness is the one that has seen most. Both are absent if no witness knows the end of that log.
+	// Lost is the number of entries, including seals, that Witness cosigned beyond the last entry that the registry is known to
+	// have kept. Witness is the witness that saw the most entries. Both are absent if no witness knows where the previous log
+	// ended.
 	Lost    *int64 `json:"lost,omitempty"`
 	Witness string `json:"witness,omitempty"`
 }
@@ -127,7 +128,7 @@ type RestoreLoss struct {
 // WarningNoWitness appears in Overview.Warnings if a registry runs without witnesses. That is a valid choice, not a fault.
 const WarningNoWitness = "no witness is configured"
 
-// CheckNoWitness is the name of the check in /readyz that gives WarningNoWitness.
+// CheckNoWitness is the name of the /readyz check that reports WarningNoWitness.
 const CheckNoWitness = "no-witness"
 
 // Survival says whether clients could still write and get proofs after the loss of any one machine.
@@ -141,7 +142,7 @@ type NodeStatus struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Voter   bool   `json:"voter"`
-	Replica bool   `json:"replica,omitempty"` // it never votes
+	Replica bool   `json:"replica,omitempty"` // a permanent non-voter
 	Leader  bool   `json:"leader,omitempty"`
 
 	// Heard is the time since the leader last heard from the member, in milliseconds. It is absent if the
@@ -150,11 +151,11 @@ type NodeStatus struct {
 
 	Applied  uint64 `json:"applied"`  // index of the last entry applied to its state
 	Durable  uint64 `json:"durable"`  // index of the last entry that is durable in its state
-	Last     uint64 `json:"last"`     // index of the last log entry
-	LastTerm uint64 `json:"lastTerm"` // Raft term of that entry; a log with a higher one is newer
+	Last     uint64 `json:"last"`     // index of its last Raft log entry
+	LastTerm uint64 `json:"lastTerm"` // term of that entry; a Raft log with a higher term is newer
 	Lag      uint64 `json:"lag"`      // entries between the leader's commit index and Applied
 
-	// ClockOffset is how far its clock is ahead of the leader's, in milliseconds.
+	// ClockOffset is how far the member's clock is ahead of the leader's, in milliseconds.
 	ClockOffset int64 `json:"clockOffsetMillis"`
 
 	// ClockDoubt says why the member's clock is suspect, or is empty. A node with a suspect clock
@@ -162,7 +163,7 @@ type NodeStatus struct {
 	// over.
 	ClockDoubt string `json:"clockDoubt,omitempty"`
 
-	// Unreachable says why calls to the member fail. These are the leader's calls, or else the queried node's.
+	// Unreachable says why the leader's calls to the member fail. Without a leader, it describes the queried node's calls.
 	Unreachable string `json:"unreachable,omitempty"`
 
 	// Lacks is the fault that keeps a joining member from becoming a voter although it has caught up.
@@ -172,7 +173,8 @@ type NodeStatus struct {
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
 
-	// Release is the number of its release, such as 0.22.0, which Version lacks in a build from source. Earlier releases omit it.
+	// Release is the member's release number, such as 0.22.0. In a build from source, Version does not include that number.
+	// Earlier releases omit the field.
 	Release string `json:"release,omitempty"`
 
 	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
@@ -202,7 +204,7 @@ type HistoryCheck struct {
 
 	FirstBadEntry Time   `json:"firstBadEntry,omitzero"` // registry time of the earliest invalid entry
 	Incomplete    string `json:"incomplete,omitzero"`    // why the check ended early; the remaining records are also unchecked
-	Next          string `json:"next,omitzero"`          // the parameter "after" of the next call; empty at the end
+	Next          string `json:"next,omitzero"`          // the next call's "after" parameter; empty on the last page
 }
 
 // Add adds the counts of part to c, and keeps the earlier FirstBadEntry.
@@ -223,15 +225,15 @@ type NodeCheck struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// ClockReport describes a node's clock, and the change feed entries that are dated ahead of it.
+// ClockReport describes a node's clock, and the log entries whose timestamps are ahead of that clock.
 type ClockReport struct {
 	Node  string    `json:"node"`
-	Time  time.Time `json:"time"`                  // by its clock
+	Time  time.Time `json:"time"`                  // according to the node's clock
 	Doubt string    `json:"doubt,omitempty"`       // why the clock may be wrong: the node then writes nothing
-	Ahead int64     `json:"aheadMillis,omitempty"` // how far registry time is ahead of the clock; 0 up to 5 s
+	Ahead int64     `json:"aheadMillis,omitempty"` // how far registry time is ahead of the clock; 0 if at most 5 s
 
-	// Written lists the first change feed entries that are dated more than 5 s ahead of the node's clock.
-	// Count is the total number of such entries.
+	// Written lists the first log entries that are dated more than 5 s ahead of the node's clock. Count is the total number of
+	// such entries.
 	Written []Event `json:"written,omitempty"`
 	Count   uint64  `json:"count,omitempty"`
 }
@@ -248,7 +250,7 @@ type NodeCertificate struct {
 // LimitReport lists the clients that have less than a tenth of a rate limit left at one node. Each is a network in CIDR
 // notation, or "unknown" for the clients whose address cannot be read.
 type LimitReport struct {
-	Requests  []string `json:"requests"`  // of requests-per-second
-	Creations []string `json:"creations"` // of creations-per-hour
-	Networks  []string `json:"networks"`  // of creations-by-network
+	Requests  []string `json:"requests"`  // near the requests-per-second limit
+	Creations []string `json:"creations"` // near the creations-per-hour limit
+	Networks  []string `json:"networks"`  // near the creations-by-network limit
 }

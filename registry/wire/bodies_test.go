@@ -140,7 +140,7 @@ func TestFailedResolutionHasNullDocument(t *testing.T) {
 	}
 }
 
-// TestTimes compares this package's formatting with the standard library's.
+// TestTimeFormatMatchesStandardLibrary compares this package's time formatting with package time's, and checks the round trip.
 func TestTimes(t *testing.T) {
 	t.Parallel()
 

@@ -2,7 +2,7 @@ package wire
 
 import "github.com/dcann/dcann/registry"
 
-// MaxChanged is the most tokens in Changes.
+// MaxChanged is the maximum number of tokens in one Changes response.
 const MaxChanged = 10_000
 
 // Changes is the response of GET /v1/changes at a resolver. A token is a country's code, a colon and an opaque name of a record
@@ -11,7 +11,8 @@ type Changes struct {
 	Changed []string           `json:"changed"` // the tokens that have changed since the request's cursor
 	Recheck []registry.Country `json:"recheck"` // the countries in which any token may have changed
 
-	// AsOf has the countries whose changes are now all listed, each with the time that its registry has signed for that point.
+	// AsOf lists the countries for which the client has now received all changes, each with the registry-signed time up to which
+	// that holds.
 	AsOf map[registry.Country]Time `json:"asOf"`
 
 	Cursor string `json:"cursor"` // the next value of ParamAfter

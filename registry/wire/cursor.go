@@ -6,31 +6,30 @@ import (
 	"strings"
 )
 
-// Cursor is a point in a registry's history that a client may store and send back later. It is either a
-// change feed position (event IDs, ParamAfter, HeaderLastEventID) or a Raft log index (HeaderIndex,
-// ParamMinIndex). It includes the epoch of the feed's timeline, because a registry restored from a
-// backup reuses numbers for different entries.
+// Cursor is a point in a registry's history that a client may store and send back later. It is either a log position (event IDs,
+// ParamAfter, HeaderLastEventID) or a Raft log index (HeaderIndex, ParamMinIndex). It includes the timeline number, because a
+// registry restored from a backup reuses positions and indexes for different entries.
 //
-// Its text form is <epoch>.<number>, or "start" for the point before the first entry. A bare number is
-// also allowed, and refers to the registry's current timeline. The zero Cursor is "start".
+// Its text form is <timeline>.<number>, or "start" for the point before the first entry. A bare number is also allowed, and
+// refers to the registry's current timeline. The zero Cursor is "start".
 type Cursor struct {
-	Epoch uint64 // 0: the current timeline
-	Next  uint64 // the number in the text, plus 1; 0: the beginning
+	Epoch uint64 // the timeline number; 0 means the current timeline
+	Next  uint64 // the position or index, plus 1; 0 means "start"
 }
 
-// CursorStart is the text of the Cursor at the beginning.
+// CursorStart is the text form of the zero Cursor, which precedes the first entry.
 const CursorStart = "start"
 
 // maxNumber is the largest position or index of a Cursor.
 const maxNumber = 1<<63 - 1
 
-// CursorAt returns the Cursor of an entry.
-func CursorAt(epoch, number uint64) Cursor { return Cursor{epoch, number + 1} }
+// CursorAt returns the Cursor of the entry with the given timeline number and position or index.
+func CursorAt(timeline, number uint64) Cursor { return Cursor{timeline, number + 1} }
 
-// Number returns the number in the text, or 0 for the beginning.
+// Number returns the position or index that c refers to, or 0 for the zero Cursor.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
-// Before reports whether c is earlier than d. It compares the epochs first, and then the numbers.
+// Before reports whether c is earlier than d. It compares the timeline numbers first, and then the positions or indexes.
 func (c Cursor) Before(d Cursor) bool {
 	if c.Epoch != d.Epoch {
 		return c.Epoch < d.Epoch
@@ -60,9 +59,9 @@ func ParseCursor(text string) (Cursor, error) {
 
 	var c Cursor
 	number := text
-	epoch, rest, dotted := strings.Cut(text, ".")
+	timeline, rest, dotted := strings.Cut(text, ".")
 	if dotted {
-		n, ok := parseNumber(epoch)
+		n, ok := parseNumber(timeline)
 		if !ok || n == 0 {
 			return Cursor{}, badCursor(text)
 		}

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// A cursor is written as EPOCH.NUMBER or NUMBER. It stores the number plus one, so that the zero value is
-// "start".
+// A cursor is written as TIMELINE.NUMBER or NUMBER. It stores the number plus one, so that the zero value is "start".
 func TestCursor(t *testing.T) {
 	t.Parallel()
 	cases := map[string]Cursor{
@@ -29,7 +28,7 @@ func TestCursor(t *testing.T) {
 		}
 	}
 
-	// Missing parts, other spellings of a number, an explicit epoch 0, and numbers from 2^63 on are refused.
+	// ParseCursor rejects missing parts, non-canonical numbers, an explicit timeline number 0, and numbers of 2^63 or more.
 	for _, text := range []string{"", ".", "1.", ".1", "0.1", "01", "1.01", "+1", "-1", "1.2.3", " 1", "1_0", "0x1", "Start",
 		"9223372036854775808", "18446744073709551616", strings.Repeat("9", 100)} {
 		if c, err := ParseCursor(text); err == nil {
@@ -38,7 +37,7 @@ func TestCursor(t *testing.T) {
 	}
 }
 
-// Cursors are ordered by epoch and then by number, with "start" before all others.
+// Cursors are ordered by timeline number and then by position, with "start" before all others.
 func TestCursorBefore(t *testing.T) {
 	t.Parallel()
 	order := []Cursor{{}, CursorAt(0, 0), CursorAt(0, 9), CursorAt(1, 0), CursorAt(1, 5), CursorAt(2, 3)}
@@ -51,7 +50,7 @@ func TestCursorBefore(t *testing.T) {
 	}
 }
 
-// Every text that is accepted is the only spelling of its Cursor.
+// ParseCursor accepts only the canonical spelling of each Cursor.
 func FuzzCursor(f *testing.F) {
 	for _, s := range []string{"start", "0", "17", "1795000000000.17", "0.1", "1.", "9223372036854775807"} {
 		f.Add(s)

@@ -7,15 +7,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Event is one change feed entry, as returned by GET /v1/events. An event about a passport
-// identifies it only by its subject key, so a reader must know the identifier to follow the passport. An
-// event about an organisation or a policy includes the whole signed object.
+// Event is one entry of a registry's log, as returned by GET /v1/events. An event about a passport identifies it only by its
+// subject key, so a reader must know the identifier to follow the passport. An event about an organisation or a policy includes
+// the whole signed object.
 //
-// Positions increase, but can have gaps. The gaps are seals, which are also feed entries, but are sent
-// only on request (ParamSeals).
+// Positions increase, but can have gaps. The gaps are seals, which are also log entries, but are sent only on request
+// (ParamSeals).
 //
-// In NDJSON, each event is one line, and an empty line is a heartbeat. In a server-sent event, the id is
-// the cursor, the event name is the type, and a comment is a heartbeat.
+// In NDJSON, each event is one line, and an empty line is a heartbeat. In a server-sent event, the id is the cursor, the event
+// name is the type, and a comment is a heartbeat.
 type Event struct {
 	Position uint64 `json:"position"`
 	Cursor   Cursor `json:"cursor,omitzero"` // the value of ParamAfter that resumes after this event
@@ -24,8 +24,8 @@ type Event struct {
 
 	// For all types except seals.
 	Subject Subject `json:"subject,omitzero"`
-	// Seq is an operation's seq. Statuses, policies and root zone versions are each numbered separately: for them, Seq
-	// is how many the log already had for this subject.
+	// Seq is an operation's sequence number. For a status, policy or root zone version, it is the number of earlier log entries
+	// of that type for the same subject.
 	Seq *uint64 `json:"seq,omitzero"`
 
 	// Only for organisations and policies. A policy has no ID.
@@ -39,7 +39,7 @@ type Event struct {
 
 	// Only for seals.
 	Root  string `json:"root,omitzero"`  // the root of the map of all earlier entries, as 64 hexadecimal digits
-	Epoch uint64 `json:"epoch,omitzero"` // the log's epoch
+	Epoch uint64 `json:"epoch,omitzero"` // the log's timeline number
 }
 
 // Subject is a subject key as 64 hexadecimal digits.

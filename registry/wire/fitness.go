@@ -16,8 +16,8 @@ type Ability string
 
 // The abilities that determine a node's health.
 const (
-	AbilityStore   Ability = "store"   // write entries and state to its disk, in time
-	AbilityClock   Ability = "clock"   // give entries the right time
+	AbilityStore   Ability = "store"   // write entries and state to disk without undue delay
+	AbilityClock   Ability = "clock"   // timestamp entries correctly
 	AbilityNetwork Ability = "network" // reach a majority of the voters, and be reachable by them
 	AbilitySign    Ability = "sign"    // sign a checkpoint with a key that clients accept
 	AbilityPublish Ability = "publish" // get a checkpoint cosigned and published
@@ -25,7 +25,7 @@ const (
 
 // HealthFault is a fault that makes a node unhealthy.
 type HealthFault struct {
-	Ability Ability `json:"ability"` // what the node lacks
+	Ability Ability `json:"ability"` // the affected ability
 	Fitness Fitness `json:"fitness"` // Impaired or Unable
 	Reason  string  `json:"reason"`  // human-readable
 }

@@ -43,7 +43,7 @@ const (
 	BodySilence   = 10 * time.Second         // how long the sender of a body may stall
 	BodyRate      = 2 << 10                  // bytes per second; a slower body uses up BodySilence
 	BodyTimeout   = 5 * time.Minute          // for a whole body
-	WriteTimeout  = 30 * time.Second         // to read the next 64 KiB of a response
+	WriteTimeout  = 30 * time.Second         // for the client to read the next 64 KiB of a response
 	AnswerTimeout = 2*MaxWait + WriteTimeout // from a request to the end of a response of at most 64 KiB
 	IdleTimeout   = 2 * time.Minute          // between two requests
 	StreamLife    = time.Hour                // the lifetime of an event stream; the client then reconnects
@@ -53,7 +53,7 @@ const (
 // has used nothing gets Unavailable if the node has too little capacity left. Both errors say when to
 // retry.
 const (
-	MaxStreams            = 1000 // streams of events on one node
+	MaxStreams            = 1000 // event streams on one node
 	MaxStreamsPerAddress  = 32
 	MaxBatchesPerAddress  = 2  // batches of operations
 	MaxPagesPerAddress    = 32 // pages of histories or organisations being rendered or queued
@@ -61,13 +61,13 @@ const (
 	RetryBusy             = 2 * time.Second
 )
 
-// SiteShares is how many single-address shares an IPv6 /48 gets in total. Each IPv6 /64 counts as one
-// address, and one customer may have a whole /48, which contains 65,536 of them.
+// SiteShares is the limit of a whole IPv6 /48, as a multiple of the per-address limit. Each IPv6 /64 counts as one address, and
+// one customer may have a whole /48, which contains 65,536 of them.
 const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.
 const (
-	BatchCost   = 1   // requests for each operation of a batch
-	ResolveCost = 100 // one request for this many identifiers of a batch, rounded down
-	ScanCost    = 10  // one request for this many operations or organisations examined, rounded down
+	BatchCost   = 1   // requests charged per operation in a batch
+	ResolveCost = 100 // identifiers in a batch per request charged, rounded down
+	ScanCost    = 10  // operations or organisations scanned per request charged, rounded down
 )

@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The paths, except those of Submissions.
+// The paths of the public API, except the paths for writes, which are in Submissions.
 const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
 	SuffixJWKS        = "/jwks"             // after PathRecords + DID: the currently valid signing keys, as a JWK Set
-	SuffixPrivate     = "/private"          // after PathRecords + DID: takes a registry.Ask, and shows all strands
+	SuffixPrivate     = "/private"          // after PathRecords + DID: accepts a registry.Ask, and returns all strands
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
 	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
 	PathZone          = "/zone/"            // + the name of a file of the root zone
@@ -62,10 +62,9 @@ const (
 // The headers that have a meaning in this contract. Their names are in Go's canonical form, so that they can
 // be keys of an http.Header.
 const (
-	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a
-	// write, it is at least that write's index. To read its own writes, a client sends it back as
-	// ParamMinIndex to any node of the country. Its epoch also applies to the positions and indexes in
-	// the body.
+	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a write, it is at
+	// least that write's index. To read its own writes, a client sends it back as ParamMinIndex to any node of the country. Its
+	// timeline number also applies to the positions and indexes in the body.
 	HeaderIndex = "Dcann-Index"
 	// HeaderStaleness is the age of a read's response, in whole seconds. The response includes every write
 	// that was acknowledged at least that long before the lookup. The age is 0 if the read was linearizable,
@@ -82,8 +81,8 @@ const (
 	// while nothing is published.
 	HeaderSealed = "Dcann-Sealed"
 
-	// HeaderRequestID is the ID under which a request appears in the node's log. A client may choose it: 1 to
-	// 64 characters of [A-Za-z0-9._-].
+	// HeaderRequestID is the ID under which a request appears in the node's server log. A client may choose it: 1 to 64
+	// characters of [A-Za-z0-9._-].
 	HeaderRequestID = "X-Request-Id"
 	// HeaderLastEventID is the Cursor after which a stream of server-sent events resumes. It overrides ParamAfter.
 	HeaderLastEventID = "Last-Event-Id"
@@ -101,12 +100,12 @@ const (
 	ParamFollow      = "follow"      // for events: true (default) or false
 	ParamWait        = "wait"        // for a resolver's changes: true (default) or false
 	ParamSeals       = "seals"       // for events: true or false (default)
-	ParamSealed      = "sealed"      // for writes and bundles: true waits for the published seal
+	ParamSealed      = "sealed"      // for writes and bundles: true waits until the write is published
 	ParamFrom        = "from"        // for bundles: proof.Query.From
 	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
 	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
-	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
-	ParamPending     = "pending"     // for tiles: true also serves entries that are sealed but not yet published
+	ParamEpoch       = "epoch"       // for tiles: the timeline number, so that caches do not mix logs across a restore
+	ParamPending     = "pending"     // for tiles: true also serves entries that a seal covers but are not yet published
 	ParamHint        = "hint"        // for a resolver: the country that the client expects to host the passport
 	ParamAccredited  = "accredited"  // for a JWK Set: a role in which the organisation must be active
 	ParamRole        = "role"
@@ -123,8 +122,8 @@ type Consistency string
 // The levels of consistency.
 const (
 	Bounded      Consistency = "bounded"      // the node heard from the leader at most 5 s ago
-	Linearizable Consistency = "linearizable" // everything that was acknowledged before the request
-	Stale        Consistency = "stale"        // whatever the node has
+	Linearizable Consistency = "linearizable" // reflects every write acknowledged before the request
+	Stale        Consistency = "stale"        // the node's local state, however old
 )
 
 // RecordPath returns the path of the record of id.
@@ -143,8 +142,8 @@ func HistoryPath(id registry.ID, after *uint64, limit int) string {
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
 
-// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until
-// everything that it has applied is published.
+// BundlePath returns the path of one page of the proof of id. If sealed is true, the node first waits until everything that it
+// has applied is published.
 func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
 	v := url.Values{}
 	if q.From > 0 {

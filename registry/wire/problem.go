@@ -150,7 +150,7 @@ func problemOfKind(k registry.Kind) Problem {
 	return problemOfKind(registry.Internal)
 }
 
-// BlankProblem returns a problem without a kind. It says no more than status and detail.
+// BlankProblem returns a problem of type TypeBlank, which has a status and a detail but no error kind.
 func BlankProblem(status int, detail string) Problem {
 	return Problem{Type: TypeBlank, Title: http.StatusText(status), Status: status, Detail: detail}
 }

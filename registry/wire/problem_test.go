@@ -104,7 +104,7 @@ func TestProblemOfOtherErrors(t *testing.T) {
 	}
 }
 
-// Only a DCANN problem body counts as the registry's verdict. Any other response is Unavailable or Quota if its status
+// Only a DCANN problem document is treated as the registry's own error. Any other response is Unavailable or Quota if its status
 // suggests a retry, and otherwise Unverifiable. Retry-After is capped at a day, and a date in it is relative to now.
 func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 	t.Parallel()

@@ -19,14 +19,14 @@ type Record struct {
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
 	FinalAt  Time                `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
-	Position uint64              `json:"position"`         // change feed position of the record's last change
+	Position uint64              `json:"position"`         // log position of the record's last change
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
 	Organisation *AccreditationStatus `json:"organisation,omitzero"` // organisations only
 	Proof        *Proof               `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
 
-	// AccreditedUses are the uses in Record that the accreditation covers. Only an active organisation has any.
+	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
 	// LastEndpoints are a deactivated organisation's last endpoints, where a company can still ask for a grant's
@@ -36,9 +36,9 @@ type Record struct {
 
 // Proof describes the checkpoint against which a resolver verified its response.
 type Proof struct {
-	Origin string `json:"origin"` // of the log
+	Origin string `json:"origin"` // the log's origin
 	Size   int64  `json:"size"`
-	AsOf   Time   `json:"asOf"`   // the record may have changed since
+	AsOf   Time   `json:"asOf"`   // the response is current as of this time
 	Quorum string `json:"quorum"` // the witness or group that cosigned; "none" if the trust file requires none
 
 	// Stale says that the response comes from the cache, because a country was unreachable. AsOf gives its age.
@@ -62,7 +62,7 @@ type Strand struct {
 	Visibility registry.Visibility `json:"visibility"`
 	Class      []string            `json:"class,omitempty"`
 	Tags       []string            `json:"tags,omitempty"`
-	Accepted   bool                `json:"accepted"` // as the provider last stated; false if it never did
+	Accepted   bool                `json:"accepted"` // the provider's latest statement; false if it has made none
 	Endpoint   Endpoints           `json:"endpoints,omitempty"`
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
 
@@ -102,7 +102,7 @@ func (e *Endpoints) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // changed. Epoch and Reason come from the last status statement.
 type AccreditationStatus struct {
 	Status registry.OrgStatus `json:"status"`
-	Epoch  uint64             `json:"epoch"` // 0 if no status was ever given
+	Epoch  uint64             `json:"epoch"` // 0 if no status statement was ever issued
 	Since  Time               `json:"since,omitzero"`
 	Reason string             `json:"reason,omitzero"`
 }
@@ -124,8 +124,8 @@ type HistoryEntry struct {
 	Undone    bool          `json:"undone"`
 	Operation string        `json:"operation,omitzero"`
 
-	// Only for a transfer after which the passport has moved: the two registry times, and the holder's
-	// statement.
+	// Closed, Arrived and Arrival are set only for a transfer that completed a move to another country. They are the move's two
+	// registry times and the holder's arrival statement.
 	Closed  Time   `json:"closed,omitzero"`
 	Arrived Time   `json:"arrived,omitzero"`
 	Arrival string `json:"arrival,omitzero"`
@@ -138,7 +138,8 @@ type ResolveLine struct {
 	Record  *Record  `json:"record,omitzero"`  // if Status is 200
 	Problem *Problem `json:"problem,omitzero"` // otherwise
 
-	// Watch has the tokens of Changes that Record depends on. Only a resolver sends it, and only for a request with ParamAfter.
+	// Watch lists the change feed tokens (see Changes) that Record depends on. Only a resolver sends it, and only if the request
+	// has ParamAfter.
 	Watch []string `json:"watch,omitzero"`
 }
 
@@ -149,19 +150,18 @@ type OrganisationPage struct {
 	Next          string   `json:"next,omitzero"`
 }
 
-// Submitted is the response to an operation or statement. The status is 201, or 200 if the registry already
-// had it. Position is the position of its change feed entry. The Dcann-Index header gives the Raft index from
-// which it is visible on every node.
+// Submitted is the response to an operation or statement. The status is 201, or 200 if the registry already had it. Position is
+// the position of its log entry. The Dcann-Index header gives the Raft index from which it is visible on every node.
 type Submitted struct {
-	ID       registry.ID   `json:"id"` // the record that it is about
+	ID       registry.ID   `json:"id"` // the affected record
 	Op       registry.OpID `json:"op"` // the ID of the operation or statement
 	Seq      uint64        `json:"seq"`
 	Position uint64        `json:"position"`
 }
 
-// BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and
-// Op are absent if the line could not be parsed as an operation. The operation is visible on every node from
-// Index onwards. Index belongs to the epoch in the response's Dcann-Index header.
+// BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and Op are absent if the
+// line could not be parsed as an operation. The operation is visible on every node from Index onwards. Index belongs to the
+// timeline in the response's Dcann-Index header.
 type BatchLine struct {
 	Status   int           `json:"status"` // 201, 200, or the status of Problem
 	ID       registry.ID   `json:"id,omitzero"`
@@ -175,10 +175,10 @@ type BatchLine struct {
 // Registry is the response to GET /.well-known/dcann-registry. It describes the registry.
 type Registry struct {
 	Country           registry.Country `json:"country"`
-	Version           string           `json:"version"`                     // of the software
+	Version           string           `json:"version"`                     // software version
 	LogOrigin         string           `json:"logOrigin,omitzero"`          // absent while no log is published
 	CheckpointKey     string           `json:"checkpointKey,omitzero"`      // note verifier key
-	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // of logs that a restore ended
+	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // checkpoints of the logs that restores ended
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
 	Timeline          *Timeline        `json:"incarnation,omitzero"` // absent at cluster version 1
@@ -191,22 +191,22 @@ type Registry struct {
 	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
-	// NextCheckpointKey is the key with which this node would sign the log that a restore or a recovery has begun. It is empty
-	// once that log has a checkpoint, and so a CheckpointKey.
+	// NextCheckpointKey is the key with which this node would sign the new log after a restore or recovery. It is empty once that
+	// log has a checkpoint, because CheckpointKey then names the key.
 	NextCheckpointKey string `json:"nextCheckpointKey,omitzero"`
 
-	// Witnesses has the lines of a trust file that define the log's witnesses and their quorum, without URLs. It is empty if the
-	// node knows no witnesses, and before 0.20.0.
+	// Witnesses holds the trust file lines that define the log's witnesses and their quorum, without URLs. It is empty if the
+	// node has no witnesses or runs a release before 0.20.0.
 	Witnesses string `json:"witnesses,omitzero"`
 
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.
 	Contact string `json:"contact,omitzero"`
 }
 
-// Timeline is a continuous history of a registry's change feed. A new one starts after a
-// restore, or after a recovery that may have lost entries.
+// Timeline is a continuous history of a registry's log. A new timeline starts after a restore, or after a recovery that may have
+// lost entries.
 type Timeline struct {
-	Epoch    uint64 `json:"number"`   // as in Cursor
+	Epoch    uint64 `json:"number"`   // the timeline number, as in Cursor
 	Name     string `json:"name"`     // random, 32 hexadecimal digits
 	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous timeline
 }
@@ -222,7 +222,7 @@ type Limits struct {
 	Page              int `json:"page"`
 	RequestsPerSecond int `json:"requestsPerSecond"` // per address; 0: not limited
 	CreationsPerHour  int `json:"creationsPerHour"`  // per address; 0: not limited
-	StreamsAtATime    int `json:"streamsAtATime"`    // of events, per address
-	BatchesAtATime    int `json:"batchesAtATime"`    // of operations, per address
-	ResolvesAtATime   int `json:"resolvesAtATime"`   // batches of identifiers, per address
+	StreamsAtATime    int `json:"streamsAtATime"`    // concurrent event streams per address
+	BatchesAtATime    int `json:"batchesAtATime"`    // concurrent operation batches per address
+	ResolvesAtATime   int `json:"resolvesAtATime"`   // concurrent identifier batches per address
 }

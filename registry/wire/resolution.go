@@ -43,11 +43,12 @@ type DocumentMetadata struct {
 	// Accreditation is an extension. Only the newest version of an organisation's document has it.
 	Accreditation *Accreditation `json:"accreditation,omitzero"`
 
-	// Withheld is an extension. It is nil if each public strand is a service of the document.
+	// Withheld is an extension that explains why public strands are missing from the document's services. It is nil if none is
+	// missing.
 	Withheld *WithheldStrands `json:"withheld,omitzero"`
 }
 
-// Accreditation says what the registry's operator has decided about an organisation. Its Roles are confirmed only if Status is
+// Accreditation is the registry operator's decision about an organisation. Roles are confirmed only if Status is
 // registry.OrgActive.
 type Accreditation struct {
 	Status registry.OrgStatus `json:"status"`
@@ -55,7 +56,7 @@ type Accreditation struct {
 	Roles  []registry.Role    `json:"roles"`
 }
 
-// WithheldStrands maps the ids of public strands to the reasons why a document has no service for them.
+// WithheldStrands maps the ID of each withheld public strand to the reason why the document omits its service.
 type WithheldStrands map[string]registry.Withheld
 
 // Dereferencing is the result of dereferencing a DID URL. Content is JSON null if there is none.
@@ -198,11 +199,11 @@ type VerificationMethod struct {
 	Revoked            string         `json:"revoked,omitzero"` // when the key was retired, in SecondsLayout
 }
 
-// Service is a strand whose endpoint is shown, or an endpoint of a provider.
+// Service is a service in a DID document: either a public strand that is not withheld, or a provider's endpoint.
 type Service struct {
 	Context  jsontext.Value `json:"@context,omitzero"` // only outside a document
 	ID       string         `json:"id"`
 	Type     string         `json:"type"`
 	Endpoint Endpoints      `json:"serviceEndpoint"`
-	Protocol string         `json:"protocol,omitzero"` // of a VaultProvider
+	Protocol string         `json:"protocol,omitzero"` // only for ServiceProvider
 }

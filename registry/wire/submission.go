@@ -8,21 +8,21 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The paths of Submissions.
+// The paths to which clients POST signed objects (see Submissions).
 const (
 	PathOperations  = "/v1/operations"
 	PathStatuses    = "/v1/statuses"
 	PathAcceptances = "/v1/acceptances"
 )
 
-// These paths take an arrival with a bundle (proof.Attach), as TypeJSON. PathAcceptances takes the statement
-// of a foreign provider in the same form.
+// These paths accept an arrival statement with a bundle attached (proof.Attach), as TypeJSON. PathAcceptances accepts the
+// statement of a provider from another country in the same form.
 const (
 	PathArrivals   = "/v1/arrivals"   // at the destination registry, with the source registry's bundle
 	PathDepartures = "/v1/departures" // at the source registry, with the destination registry's bundle
 )
 
-// PathApprovals takes an Approval, as TypeJSON of at most MaxApproval bytes.
+// PathApprovals accepts an Approval, as TypeJSON of at most MaxApproval bytes.
 const (
 	PathApprovals = "/v1/approvals"
 	MaxApproval   = MaxOperation + MaxStatement + 1<<10
@@ -42,7 +42,7 @@ type Disclosures struct {
 
 // Submission says how clients send one type of signed object to a registry, by POST.
 type Submission struct {
-	Typ      string // of the object's JWS
+	Typ      string // the typ header of the object's JWS
 	Path     string
 	Type     string // media type
 	MaxBytes int

@@ -6,7 +6,7 @@ import "github.com/dcann/dcann/registry"
 // applies only while the organisation is suspended or revoked. The record, its history and its bundle are still served.
 type Withholding struct {
 	ID        registry.ID `json:"id"`
-	Reference string      `json:"reference"` // identifies the order
+	Reference string      `json:"reference"` // identifies the order to withhold
 }
 
 // MayWithhold reports whether a Withholding applies to an organisation with this status.

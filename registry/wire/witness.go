@@ -28,8 +28,8 @@ func OriginHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([
 
 // AddCheckpoint asks a witness for a cosignature.
 type AddCheckpoint struct {
-	Old              int64         // the size that the witness has cosigned last; 0 for none
-	ConsistencyProof []merkle.Hash // consistency proof from there
+	Old              int64         // the size that the witness last cosigned; 0 for none
+	ConsistencyProof []merkle.Hash // from size Old to the checkpoint
 	Checkpoint       string        // signed note
 }
 
