@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// Alike is another organisation that a person could mistake for an applicant.
+// LookAlike is another organisation that a person could mistake for an applicant.
 type Alike struct {
 	ID     registry.ID        `json:"id"`
 	Name   string             `json:"name"`
 	Status registry.OrgStatus `json:"status"`
-	By     string             `json:"by"` // "name" or "LEI"
+	By     string             `json:"by"` // what matched: "name" or "LEI"
 }
 
 func (a Alike) String() string {
@@ -29,15 +29,18 @@ func (a Alike) String() string {
 }
 
 const (
-	maxAlike = 5 // for one entry; without a limit, n equal names would give n² results
+	maxAlike = 5 // look-alikes per entry; without a limit, n equal names would give n² results
 
-	// Names of so many letters are alike also if they differ in one. Shorter ones often do so by chance, and longer
-	// ones would fill the index.
+	// Names whose number of letters is in this range also match if they differ in one letter. Shorter names often do so by
+	// chance, and longer names would bloat the index.
 	minNear, maxNear = 6, 40
 )
 
-// keysOf returns texts of which look-alikes share at least one. Each begins with the value of Alike.By. Two names that
-// differ in one letter are equal once each has lost at most one. Their digits must agree: "Firm 1" is not "Firm 2".
+// keysOf returns the index keys of an entry. Two entries are look-alikes if they share a key. Each key begins with the value for
+// LookAlike.By.
+//
+// To match names that differ in one letter, the keys include the name with each letter removed in turn. Digits must match
+// exactly: "Firm 1" is not "Firm 2".
 func keysOf(e *Entry) []string {
 	plain := plainName(e.Name)
 	keys := []string{"name:" + shapes.Replace(plain)}
@@ -64,14 +67,14 @@ func keysOf(e *Entry) []string {
 	return keys
 }
 
-// plainName returns the letters and digits of a name, in Latin where they look so, and without its legal form.
+// plainName reduces a name to its letters and digits, without its legal form. Letters that look like Latin ones become Latin.
 func plainName(name string) string {
-	name = strings.Map(asLatin, names.Fold(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some shapes
+	name = strings.Map(asLatin, names.Fold(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some letters' shapes
 	words := strings.FieldsFunc(strings.ReplaceAll(name, ".", ""), func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) })
 	return strings.Join(names.WithoutLegalForm(words), "")
 }
 
-// shapes gives one spelling to Latin letters and digits that look alike.
+// shapes maps Latin letters and digits that look alike to one spelling.
 var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
 
 // Cyrillic and Greek letters, and the Latin ones that they look like.

@@ -48,7 +48,7 @@ func TestLookAlikes(t *testing.T) {
 	}
 }
 
-// The list of look-alikes is capped, so a hundred imitators must not push the accredited original out of it.
+// The list of look-alikes is capped. A hundred imitators must not push the accredited original out of it.
 func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 	var all []*Entry
 	for i := range 100 {
@@ -62,7 +62,7 @@ func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 		t.Errorf("the look-alikes are %v: expected %d, with the bank first", got, maxAlike)
 	}
 
-	// The same LEI (Legal Entity Identifier) matches whatever the name.
+	// The same LEI (Legal Entity Identifier) matches, regardless of the name.
 	if got := index.Alike(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
 		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}

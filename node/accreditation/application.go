@@ -19,20 +19,21 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Application is what an organisation asks to have accredited, from its verified history.
+// Application holds the details that an organisation wants accredited. They come from its verified history.
 type Application struct {
-	Head          *registry.Operation // the newest, which carries the record in force; or an update that is handed in
+	Head          *registry.Operation // the newest operation, or a handed-in update
 	Accreditation wire.AccreditationStatus
 
 	handedIn   bool               // the registry does not have Head yet
-	updated    wire.Time          // when the registry accepted its newest operation
-	uses       []registry.Purpose // that are accredited now
-	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
-	records    []*registry.Record // that it has had; the last is in force
+	updated    wire.Time          // when the registry accepted the organisation's newest operation
+	uses       []registry.Purpose // the uses that are currently accredited
+	accredited *registry.Record   // the last accredited record; nil if there is none, or if unknown is set
+	records    []*registry.Record // all versions of the record; the last one is in force
 	unknown    error              // why accredited could not be fetched
 }
 
-// FetchApplication reads an organisation that can be accredited. c should read linearizably.
+// FetchApplication reads an organisation's application from the registry. It fails if the organisation is closed or revoked. c
+// should read linearizably.
 func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, error) {
 	asked, _, err := fetchApplication(ctx, c, id)
 	return asked, err
@@ -77,10 +78,11 @@ func (p *Application) KeepsDomain() bool {
 	return p.accredited != nil && p.accredited.Domain == p.Head.Record.Domain
 }
 
-// statusesWait is how long the registry may take to publish its newest statuses.
+// statusesWait is the timeout for the registry to publish an organisation's newest statuses.
 const statusesWait = 10 * time.Second
 
-// lastAccredited returns the record that the last active status has confirmed, or nil. Only bundles have statuses.
+// lastAccredited returns the record that the last active status confirmed, or nil. It fetches a bundle, because no other response
+// includes the signed statuses.
 func lastAccredited(ctx context.Context, c *client.Client, history *registry.Replay) (last *registry.Record, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, statusesWait)
 	defer cancel()
@@ -102,21 +104,21 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 	return last, nil
 }
 
-// Entry returns the application as an entry of a queue, without the results of checks.
+// Entry returns the application as a queue entry, without the results of the domain and look-alike checks.
 func (p *Application) Entry() *Entry {
 	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Updated: p.updated,
 		Organisation: &p.Accreditation, AccreditedUses: p.uses}
 	return newEntry(shown, p.Head.Record)
 }
 
-// Detail is one value that an active status confirms.
+// Detail is one item of an application that an approval confirms, such as the name or a use.
 type Detail struct {
 	Name, Value string
-	Use         *registry.Purpose // if the value is a use
-	Change      string            // empty if there is none
+	Use         *registry.Purpose // set if the detail is a use
+	Change      string            // describes how the value has changed; empty if it has not
 }
 
-// Details returns what an active status would confirm.
+// Details returns the items that an approval would confirm.
 func (p *Application) Details() []Detail {
 	return compare(cmp.Or(p.accredited, p.Head.Record), p.Head.Record)
 }
@@ -167,10 +169,11 @@ func (p *Application) lines() (lines []string) {
 	return lines
 }
 
-// line returns a row of a description.
+// line formats a name and a value as one indented row of a description.
 func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
 
-// unredacted keeps outbound.Redact from hiding what looks like a password in a URL: all that is signed must be seen.
+// unredacted escapes a value that looks like a URL with a password, so that outbound.Redact does not hide it. The signer must see
+// everything that is signed.
 func unredacted(value string) string {
 	if outbound.Redact(value) == value {
 		return value
@@ -178,12 +181,12 @@ func unredacted(value string) string {
 	return strings.ReplaceAll(value, "://", `:\x2f/`)
 }
 
-// IsFirst reports whether the organisation is pending, and has never been accredited.
+// IsFirstApplication reports whether the organisation is pending, and has never been accredited.
 func (p *Application) IsFirst() bool {
 	return p.Accreditation.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
 }
 
-// Summary returns in one line what an active status would confirm.
+// Summary returns the details that an approval would confirm, as one line.
 func (p *Application) Summary() string {
 	var parts []string
 	for _, d := range p.Details() {
@@ -194,7 +197,7 @@ func (p *Application) Summary() string {
 	return strings.Join(parts, "; ")
 }
 
-// Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.
+// Describe lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
 func (p *Application) Describe(epoch uint64) []string {
 	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.After(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
@@ -214,7 +217,7 @@ func epochRises(to uint64) string {
 	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
 }
 
-// Past explains why Details marks no change. It is empty if Details does.
+// Past explains why Details reports no change since the last accreditation. It returns "" if Details does report a change.
 func (p *Application) Past() string {
 	switch {
 	case p.unknown != nil:
@@ -227,21 +230,21 @@ func (p *Application) Past() string {
 	return ""
 }
 
-// MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have. Such an
-// application must not be approved until the operator has said whether the owner is the same.
+// MayBeSold reports whether the organisation's name, LEI or jurisdiction has changed since its last accreditation, or may have.
+// Such an application must not be approved until the operator has stated whether the owner is the same.
 func (p *Application) MayBeSold() bool {
 	switch {
 	case p.accredited != nil:
 		return !sameLegalIdentity(p.accredited, p.Head.Record)
 	case p.unknown == nil: // it has never been accredited
 		return false
-	case p.Accreditation.Status == registry.OrgActive: // so the record in force is accredited
+	case p.Accreditation.Status == registry.OrgActive: // an active organisation's current record is accredited
 		return !sameLegalIdentity(p.records[len(p.records)-1], p.Head.Record)
 	}
 	return hasOtherIdentity(p.records, p.Head.Record)
 }
 
-// SaleSigns says why MayBeSold is true.
+// MayBeSoldReason explains why MayBeSold is true.
 func (p *Application) SaleSigns() string {
 	if p.accredited == nil {
 		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"
@@ -249,7 +252,7 @@ func (p *Application) SaleSigns() string {
 	return fmt.Sprintf("the organisation's name, LEI or jurisdiction has changed since it was accredited as %q", p.accredited.Name)
 }
 
-// HadOtherIdentity reports whether an organisation has ever had another name, LEI or jurisdiction than now.
+// HasChangedLegalIdentity reports whether an organisation has ever had a different name, LEI or jurisdiction than it has now.
 func HadOtherIdentity(history *registry.Replay) bool {
 	return hasOtherIdentity(walletdir.Records(history.Operations()), history.InForce())
 }
@@ -262,7 +265,7 @@ func sameLegalIdentity(a, b *registry.Record) bool {
 	return a.Name == b.Name && a.LEI == b.LEI && a.Jurisdiction == b.Jurisdiction
 }
 
-// CheckName refuses a deceptive name. Earlier cluster versions accepted such names.
+// CheckName rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted them.
 func CheckName(name string) error {
 	if err := names.Check(name); err != nil {
 		return fmt.Errorf("the name %q could deceive: %w; "+

@@ -32,30 +32,30 @@ const (
 	PapersAsked Verdict = "papers-asked"
 )
 
-// Known reports whether v is one of the verdicts.
+// Valid reports whether v is one of the verdicts.
 func (v Verdict) Known() bool { return v == Approved || v == Declined || v == PapersAsked }
 
-// Decision is a verdict on an application as it was read.
+// Decision is a verdict, together with the state of the application that the operator reviewed.
 type Decision struct {
 	Verdict       Verdict                  `json:"verdict"`
-	Operation     string                   `json:"operation"` // the head; a status names its hash, so it proves the details
+	Operation     string                   `json:"operation"` // the head; the status includes its hash
 	Accreditation wire.AccreditationStatus `json:"standing"`
 	Epoch         uint64                   `json:"epoch"`
-	Reason        string                   `json:"reason,omitzero"` // goes into the status, for everybody to read
-	Note          string                   `json:"note,omitzero"`   // stays with the operator
+	Reason        string                   `json:"reason,omitzero"` // public: it is copied into the status
+	Note          string                   `json:"note,omitzero"`   // private: never sent to the registry
 	Warnings      []string                 `json:"warnings,omitempty"`
-	Changes       []string                 `json:"changes,omitempty"` // since its last accreditation, in words
+	Changes       []string                 `json:"changes,omitempty"` // the changes since the last accreditation, as text
 	Status        string                   `json:"status,omitzero"`   // the signed statement, if the decision needs one
 
-	// HandedIn says that Operation is an update which the registry does not have yet. It is sent together with Status.
+	// HandedIn is true if Operation is an update that the registry does not have yet. The update is sent together with Status.
 	HandedIn bool `json:"handedIn,omitzero"`
 
-	// Public says that a decline is signed and sent. It is false for an organisation that was accredited before, and in the
-	// files and notes of releases before 0.17.0.
+	// Public is true if a decline is to be signed and sent to the registry. It is false for an organisation that was accredited
+	// before, and in files and notes written by releases before 0.17.0.
 	Public bool `json:"public,omitzero"`
 }
 
-// NeedsSignature reports whether the decision goes to the registry.
+// NeedsSignature reports whether the decision must be signed and sent to the registry.
 func (d Decision) NeedsSignature() bool {
 	return d.Verdict == Approved || d.Verdict == Declined && d.Public
 }
@@ -76,8 +76,8 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	return s
 }
 
-// Decide returns a verdict on the application. An epoch of 0 keeps the organisation's. If MayBeSold is true, the caller of an
-// approval must have asked the operator whether the owner is the same.
+// Decide returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If MayBeSold
+// is true, the caller must ask the operator whether the owner is the same before it approves.
 func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
 		epoch = max(1, p.Accreditation.Epoch)
@@ -89,7 +89,7 @@ func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decisio
 		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Accreditation)}
 }
 
-// changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
+// changes describes what has changed since the last accreditation, for an offline signer who cannot query the registry.
 func (p *Application) changes() (all []string) {
 	if past := p.Past(); past != "" && p.Accreditation.Epoch > 0 {
 		return []string{past}
@@ -109,35 +109,36 @@ func (p *Application) changes() (all []string) {
 	return all
 }
 
-// File takes decisions to the machine with the accreditation key, and back with their statuses.
+// DecisionFile carries decisions to the machine that has the accreditation key, and carries the signed statuses back.
 type File struct {
 	V         int             `json:"v"`
 	Type      string          `json:"type"`
 	Policy    registry.Policy `json:"policy"`
 	Decisions []Decision      `json:"decisions"`
 
-	heads []*registry.Operation // of Decisions
+	heads []*registry.Operation // the parsed Operation of each decision
 }
 
 const fileType = "dcann-decisions"
 
-// The versions of a File. Only a file with a handed-in update has the second: earlier releases would sign it for the wrong time.
+// The format versions of a DecisionFile. Only a file with a handed-in update uses version 2, so that earlier releases reject it:
+// they would sign it with the wrong time.
 const (
 	fileVersion     = 1
 	handedInVersion = 2
 )
 
-// Limits on the text that nothing proves, so that it cannot push what is signed off the screen.
+// Limits on a decision's unsigned text, so that this text cannot push the signed details off the screen.
 const (
-	maxWarnings = 20  // of a decision; the checks give fewer
-	maxChanges  = 20  // of a decision
-	maxShown    = 500 // characters of a warning, a change or a note
+	maxWarnings = 20  // per decision; the checks produce fewer
+	maxChanges  = 20  // per decision
+	maxShown    = 500 // characters per warning, change or note
 )
 
-// IsFile reports whether text is a File, or a part of one.
+// IsDecisionFile reports whether text looks like a DecisionFile, complete or not.
 func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
 
-// NewFile returns a File for the registry with this policy. It refuses a decision that cannot be shown or signed.
+// NewDecisionFile returns a DecisionFile for the registry with this policy. It rejects a decision that cannot be shown or signed.
 func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 	f := &File{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
 	for i, d := range decisions {
@@ -174,7 +175,7 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 	return f, nil
 }
 
-// ParseFile reads what Bytes has returned. name is that of the file.
+// ParseDecisionFile parses the output of DecisionFile.Bytes. name is the file's name, for error messages.
 func ParseFile(name string, text []byte) (*File, error) {
 	if err := formatversion.CheckJSON(name, text, handedInVersion); err != nil {
 		return nil, err
@@ -192,7 +193,7 @@ func ParseFile(name string, text []byte) (*File, error) {
 
 // Bytes returns the file as JSON.
 func (f *File) Bytes() []byte {
-	// A File always has a JSON form.
+	// Marshalling a DecisionFile cannot fail.
 	b, _ := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
 	return append(b, '\n')
 }
@@ -207,8 +208,9 @@ func (f *File) Count(v Verdict) (n int) {
 	return n
 }
 
-// Describe says in words what Sign leaves out, and then what it signs. The details of an organisation come from the
-// operation that its status names. Notes, warnings and changes are only the word of whoever wrote the file.
+// Describe returns the text for the signer: first the decisions that Sign skips, then those that it signs. An organisation's
+// details come from the operation that the status refers to. Notes, warnings and changes are unverified claims by the file's
+// author.
 func (f *File) Describe() []string {
 	var left, signed []string
 	warned := 0
@@ -272,7 +274,8 @@ func (f *File) Describe() []string {
 	return slices.Concat(left, signed, []string{total})
 }
 
-// unproved shortens a text and removes its padding. A terminal would wrap a padded text into lines that look like ours.
+// unproved makes unverified text safe to display: it collapses white space and truncates. Otherwise a terminal could wrap padded
+// text into lines that look like the program's own.
 func unproved(text string) string {
 	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
 	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
@@ -293,14 +296,14 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // nothing proves Accreditation
+	} else if d.Epoch > 1 { // Accreditation is unverified, so the real epoch may be lower
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all
 }
 
-// Sign gives each approval and public decline its status, with this time of signing. That of a handed-in update gets the agreed
-// time instead.
+// Sign signs a status for each approval and each public decline, dated at. The status for a handed-in update is dated with the
+// agreed time instead.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,

@@ -48,7 +48,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	declined := applicationOf(t, "Shop", 0).Decide(Declined, 0, nil)
 	declined.Public = true
 
-	// Each text must be in the prompt for its decision. Decide takes a verdict, an epoch (0 keeps it) and warnings.
+	// Each key must appear in the prompt for its decision. Decide takes a verdict, an epoch (0 for unchanged) and warnings.
 	for want, d := range map[string]Decision{
 		// Text that looks like credentials in a URL must not be redacted.
 		"Sparkasse@": applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
@@ -97,7 +97,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 		t.Error("a file with 1000 changes is accepted")
 	}
 
-	// A decision has room for 20 lines of changes: here 19 dropped uses, and one line for the other 11.
+	// A decision lists at most 20 lines of changes: here 19 dropped uses, and one line that summarises the other 11.
 	many := applicationOf(t, "Shop", 1)
 	many.accredited = applicationOf(t, "Shop", 1).Head.Record
 	many.accredited.Uses = make([]registry.Purpose, 30)

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The clerk downloads a file of approvals, and then withdraws them. If the file is submitted anyway, the desk raises an alert.
+// The clerk downloads a file of approvals, and then withdraws the approvals. If the file is submitted anyway, the desk page shows
+// an alert.
 func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		fraud := c.apply("Evergreen")
@@ -18,8 +19,8 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		c.update(grows, using("Age", "Location"))
 		link, _ := c.startDesk(c.url, t.TempDir())
 
-		// decide posts a verdict; an empty one withdraws the last. inFile says whether the desk must warn that a downloaded
-		// file still approves the applicant.
+		// decide posts a verdict. An empty verdict withdraws the previous one. inFile is whether the page must warn that a
+		// downloaded file still approves the applicant.
 		decide := func(id registry.ID, verdict string, inFile bool) {
 			t.Helper()
 			page, form := fillIn(t, link, id, verdict, "fraud")
@@ -48,7 +49,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		decide(grows, "", true)
 		expectAlerts()
 
-		// The outdated file is submitted all the same.
+		// The outdated file is submitted anyway.
 		expectMatch(t, prompt(older), `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`)
 		c.expectSent(older, "accredited Evergreen\naccredited Falcon")
 		expectAlerts(fraud, grows)
@@ -90,7 +91,8 @@ func TestDeskRaisesAlarmForEachReplacedDecision(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())
 
-		// decide saves a decision such as "approved", or "approved new" with the answer about the owner. It returns the list.
+		// decide saves a decision, and returns the list page. decision is a verdict, optionally followed by the form's owner
+		// field, as in "approved new".
 		decide := func(id registry.ID, decision string) string {
 			t.Helper()
 			verdict, owner, _ := strings.Cut(decision, " ")

@@ -19,7 +19,7 @@ type slowList struct {
 	url       string
 	scans     atomic.Int32 // requests for the first page
 	pageDelay atomic.Int64 // a time.Duration
-	broken    atomic.Bool  // the list fails
+	broken    atomic.Bool  // requests for the list fail
 	down      atomic.Bool  // all requests fail
 }
 
@@ -68,27 +68,27 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 		page, form := fillIn(t, link, first, "declined", "unknown")
 		browse(t, page, form, 200, "Declined (1)")
 
-		// Two look-alikes apply after the list was read. The approval of one warns on the page of the other.
+		// Two look-alikes apply after the list was read. Once one is approved, the other's page shows a warning about it.
 		bank := c.apply("Sparkasse")
 		imitator := c.apply("Sparkase")
 		page, form = fillIn(t, link, bank, "approved", "")
 		browse(t, page, form, 200, "Approved (1)")
 		browse(t, link+"application?id="+string(imitator), nil, 200, "<bdi>Sparkasse</bdi></a>, which is pending")
 
-		// An application that has changed replaces its row, and its former name warns no more.
+		// A renamed application replaces its row, and its former name stops causing look-alike warnings.
 		c.update(bank, named("Falcon"))
 		browse(t, link+"application?id="+string(bank), nil, 200, "Changed since your decision")
 		expectNoText(t, browse(t, link, nil, 200, "To review (2)"), "Look-alike", "Sparkasse")
 		list.expectScans(t, "after views and decisions", 1)
 
-		// An idle page reads nothing. The next view waits for a new list, because this registry lists quickly.
+		// An idle page starts no scan. The next page view waits for a new list, because this registry's scans are fast.
 		c.apply("Tea Shop")
 		time.Sleep(70 * time.Second)
 		list.expectScans(t, "while idle", 1)
 		browse(t, link, nil, 200, "Tea Shop")
 		list.expectScans(t, "after a break", 2)
 
-		// A failed refresh keeps the list, and says so until one succeeds.
+		// A failed refresh keeps the old list. The page reports the failure until a refresh succeeds.
 		list.broken.Store(true)
 		browse(t, link+"refresh", nil, 503, "The registry does not answer")
 		browse(t, link+"decisions.json", nil, 503, "The registry does not answer")
@@ -113,12 +113,13 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 		link, _ := c.startDesk(list.url, t.TempDir())
 		browse(t, link, nil, 200, "To review (15)")
 
-		// The list is kept for ten times the duration of its scan, which took 9 seconds.
+		// The list is cached for ten times the duration of its scan, which took 9 seconds.
 		time.Sleep(70 * time.Second)
 		browse(t, link, nil, 200, "This list is 1 minute old")
 		list.expectScans(t, "within 90 seconds", 1)
 
-		// Later, a view starts a scan, and neither views nor decisions wait for it. A scan now outlasts the server's write timeout.
+		// Once the list has expired, a page view starts a background scan. Neither views nor decisions wait for it. From here on,
+		// a scan takes longer than the server's write timeout.
 		list.pageDelay.Store(int64(4 * time.Second))
 		time.Sleep(20 * time.Second)
 		began := time.Now()
@@ -129,7 +130,7 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 			t.Errorf("the clerk has waited %v of virtual time for a scan, want no wait", waited)
 		}
 
-		// An application that is opened near the end of the scan stays in the list, even if the scan has passed it.
+		// An application that is opened near the end of the scan stays in the list, even if the scan has missed it.
 		time.Sleep(55 * time.Second)
 		late := c.apply("Latecomer")
 		browse(t, link+"application?id="+string(late), nil, 200, "Latecomer")
@@ -154,7 +155,7 @@ func TestDeskPagesSkipNothingWhileColleagueDecides(t *testing.T) {
 		var ids []registry.ID
 		for i := range 52 {
 			ids = append(ids, c.apply(fmt.Sprintf("Firm %02d", i)))
-			time.Sleep(time.Second) // virtual: the list is sorted by time
+			time.Sleep(time.Second) // virtual time; the list is sorted by time
 		}
 		link, _ := c.startDesk(c.url, t.TempDir())
 		first := browse(t, link, nil, 200, "Firm 49")

@@ -29,7 +29,7 @@ func TestDeskFromApplicationToSignedDecision(t *testing.T) {
 			return fillIn(t, link, id, verdict, note)
 		}
 
-		// The desk refuses requests without its secret link, or from another site.
+		// The server rejects requests that lack the secret link's token, or that come from another site.
 		page, form := open(firm, "approved", "seen")
 		browse(t, home, nil, 403, "full link")
 		browse(t, home+strings.Repeat("A", 26)+"/application?id="+string(firm), form, 403, "full link")
@@ -37,15 +37,15 @@ func TestDeskFromApplicationToSignedDecision(t *testing.T) {
 		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
 		browse(t, page, form, 403, "", "Origin", "https://other.example")
 
-		// A decision is refused if the application has changed, or has got a new warning, since the clerk opened it.
+		// A decision is rejected if the application has changed, or has a new warning, since the clerk opened it.
 		c.update(firm, using("Location"))
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
-		c.apply("Firm 1", using("Location")) // the same record, signed in the same second, would be the same organisation
+		c.apply("Firm 1", using("Location")) // an identical record signed in the same second would get the same ID
 		browse(t, link+"refresh", nil, 200, "To review (4)")
 		browse(t, page, form, 409, "Review each warning")
 
-		// Declining needs a reason. This one must later be escaped in HTML and in CSV.
+		// Declining requires a reason. The reason used here needs escaping in HTML and in CSV.
 		page, form = open(firm, "declined", "")
 		browse(t, page, form, 409, "Enter your reason")
 		form.Set("note", "=1+1 <b>")
@@ -77,7 +77,7 @@ func TestDeskFromApplicationToSignedDecision(t *testing.T) {
 		c.expectSent(signed, "accredited Buyer\ndeclined Firm 1")
 		c.expectShown(sold, "Buyer: active, epoch 2")
 
-		// A declined company that changes its record comes back to the clerk.
+		// A declined company that changes its record returns to the queue.
 		c.update(firm, named("Firm 2"))
 		browse(t, link+"refresh", nil, 200, "Changed since your decision")
 		browse(t, link+"application?id="+string(firm), nil, 200, "CHANGED, was &#34;Firm 1")
@@ -128,7 +128,7 @@ func TestDeskKeepsTypedNote(t *testing.T) {
 		proxy.down.Store(false)
 		browse(t, page, form, 200, "Declined (1)")
 
-		// The application is settled meanwhile, so the page has no form any more.
+		// The company is accredited while the form is open, so the error page has no form. It must still show the note.
 		other := c.apply("Oakwood")
 		page, form = fillIn(t, link, other, "declined", "first line\nsecond line")
 		c.setStatus(other, registry.OrgActive, "")

@@ -1,3 +1,4 @@
-// Package accreditation is an operator's work on applications: the queue, the checks of names and domains,
-// and the file in which decisions go to an offline key. It only reads records and sends statuses. Start at queue.go.
+// Package accreditation implements the operator's review of applications for accreditation: the queue, the name and domain
+// checks, and the decision file that is signed with an offline key. It only reads records from the registry and submits statuses
+// to it. Start at queue.go.
 package accreditation

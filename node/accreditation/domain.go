@@ -21,13 +21,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The file with which a domain says which organisations are its own (FORMAT.md), and its largest size in bytes.
+// The path of the file in which a domain lists its organisations (FORMAT.md), and the file's maximum size in bytes.
 const (
 	WellKnownOrganisation = "/.well-known/dcann-organisation"
 	MaxDomainFile         = 256 << 10
 )
 
-// DomainFileURL returns the address of a domain's file. Only a test country has domains on localhost.
+// DomainFileURL returns the URL of a domain's verification file. Only a test country has domains on localhost.
 func DomainFileURL(domain string) string {
 	if strings.HasPrefix(domain, "localhost:") {
 		return "http://" + domain + WellKnownOrganisation
@@ -38,23 +38,24 @@ func DomainFileURL(domain string) string {
 // The results of a domain check.
 const (
 	Confirmed    = "confirmed"
-	NotConfirmed = "not-confirmed" // the host has answered, but not with a file that lists the identifier
+	NotConfirmed = "not-confirmed" // the host responded, but not with a file that lists the identifier
 	Unreachable  = "unreachable"
 	Unchecked    = "unchecked"
 	NoDomain     = "no-domain"
 )
 
-// DomainCheck says whether the file of an organisation's domain lists it.
+// DomainCheck is the result of checking that an organisation's domain lists it in its verification file.
 type DomainCheck struct {
 	Result  string `json:"result"`
-	Detail  string `json:"detail,omitzero"`  // why it is not confirmed
-	Contact string `json:"contact,omitzero"` // from a file that confirms it
+	Detail  string `json:"detail,omitzero"`  // why the domain is not confirmed
+	Contact string `json:"contact,omitzero"` // the file's contact, if confirmed
 
-	// ContactDetail says why such a file gave no contact, if it has a line that could not be read.
+	// ContactDetail names a malformed line of the file, if the domain is confirmed but no contact was found.
 	ContactDetail string `json:"contactDetail,omitzero"`
 }
 
-// Err returns nil if the domain is confirmed or there is none. The error's kind is Unavailable if asking again may help.
+// Err returns nil if the domain is confirmed, or if the organisation has no domain. The error's kind is Unavailable if a retry
+// may help.
 func (c DomainCheck) Err() error {
 	switch c.Result {
 	case Confirmed, NoDomain:
@@ -65,27 +66,27 @@ func (c DomainCheck) Err() error {
 	return registry.Errorf(registry.Unavailable, "%s", cmp.Or(c.Detail, "the domain is not checked yet"))
 }
 
-// Env says how to reach the applicants' domains.
+// DomainOptions configures how a DomainChecker connects to the applicants' domains.
 type Env struct {
-	// Guarded returns a new transport that reaches only public addresses, such as fetch.NewTransport. config can be nil.
+	// NewGuardedTransport returns a transport that connects only to public addresses, as fetch.NewTransport does. config can be
+	// nil.
 	Guarded      func(config *tls.Config) http.RoundTripper
-	AllowPrivate bool           // a domain may have a private address, so Guarded is not used
-	Roots        *x509.CertPool // CAs that count beside those of the system; it can be nil
-	Timeout      time.Duration  // of one request; 0 means a minute
-	Version      string         // of the program, for the header User-Agent
+	AllowPrivate bool           // allows private addresses; the guarded transport is then not used
+	Roots        *x509.CertPool // CAs to trust in addition to the system's; can be nil
+	Timeout      time.Duration  // per request; 0 means a minute
+	Version      string         // the program's version, for the User-Agent header
 }
 
-// Domains checks domains. It is safe for concurrent use.
+// DomainChecker checks that organisations are listed by their domains. It is safe for concurrent use.
 type Domains struct{ env Env }
 
-// NewDomains returns a Domains that makes its requests as env says.
 func NewDomains(env Env) *Domains { return &Domains{env: env} }
 
-// domainsAtOnce is how many domains Check asks at a time.
+// domainsAtOnce is the number of domains that Check queries concurrently.
 const domainsAtOnce = 32
 
-// Check checks the domains of entries in their order, and asks each domain once. It calls found with each result, one
-// call at a time. An entry gets no result if it has no domain, or if ctx ends before its domain has answered.
+// Check checks the entries' domains in order, and queries each domain only once. It calls found with each result, one call at a
+// time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
 func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
 	sharing := map[string][]*Entry{}
 	for _, e := range entries {
@@ -117,13 +118,14 @@ func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry
 	_ = work.Wait() // no function returns an error
 }
 
-// Fill is Check that puts each result into its entry.
+// CheckInPlace is like Check, but stores each result in its entry.
 func (d *Domains) Fill(ctx context.Context, entries ...*Entry) {
 	d.Check(ctx, entries, func(e *Entry, c DomainCheck) { e.Check = c })
 }
 
 func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
-	// --ca replaces the system's authorities for the registry. A domain may use either. --insecure does not apply.
+	// For the registry, --ca replaces the system's CAs, but a domain's certificate may come from either. --insecure does not
+	// apply.
 	saved, err := fetchDomainFile(ctx, d.env, id, url, nil)
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && d.env.Roots != nil {
 		saved, err = fetchDomainFile(ctx, d.env, id, url, &tls.Config{RootCAs: d.env.Roots})
@@ -134,7 +136,7 @@ func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainF
 	return parseDomainFile(saved)
 }
 
-// fetchDomainFile returns the body of a 200 answer. The error's kind is Unavailable if asking again may help.
+// fetchDomainFile returns the body of a 200 response from url. The error's kind is Unavailable if a retry may help.
 func fetchDomainFile(ctx context.Context, env Env, id registry.ID, url string, config *tls.Config) ([]byte, error) {
 	transport := env.Guarded(config)
 	if env.AllowPrivate {

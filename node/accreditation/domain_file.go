@@ -14,18 +14,18 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// maxContact is the length of the longest contact, in bytes.
+// maxContact is the maximum length of a contact, in bytes.
 const maxContact = 254
 
-// domainFile is the content of the file at WellKnownOrganisation.
+// domainFile is the content of the file at DomainFilePath.
 type domainFile struct {
 	listed  map[registry.ID]bool
 	contact string
-	wrong   int // the first line that is neither an identifier nor a contact; 0 if there is none
+	wrong   int // the number of the first line that is neither an identifier nor a contact, or 0
 }
 
-// parseDomainFile takes an identifier only from a line of its own, apart from a comment. It refuses a web page:
-// strangers can write to many of those.
+// parseDomainFile accepts an identifier only if it is alone on its line, apart from a comment. It rejects HTML, because many web
+// pages show text that strangers have written.
 func parseDomainFile(saved []byte) (domainFile, error) {
 	f := domainFile{listed: map[registry.ID]bool{}}
 	text, err := input.Text(saved, "the file")
@@ -57,7 +57,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 	return f, nil
 }
 
-// check returns the result for one organisation. unread is why the file could not be read, or nil.
+// check returns the result for one organisation. unread is the error from reading the file, or nil.
 func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck {
 	c := DomainCheck{Result: NotConfirmed, Detail: url + " does not confirm it: "}
 	switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A company proves its domain with a file that has its identifier on a line of its own, however an editor has saved it.
+// A company proves that it owns its domain with a file that has its identifier on a line of its own. The file must be accepted in
+// any encoding that a common editor writes.
 func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
@@ -24,7 +25,7 @@ func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
 
-	// Each content maps to a part of its error, or to "" if it is accepted.
+	// The table maps a file's content to a substring of the expected error, or to "" if the file is accepted.
 	for saved, want := range map[string]string{
 		id:                                  "",
 		"\ufeff" + id + "\r\n":              "",
@@ -64,8 +65,8 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	}
 }
 
-// The contact is the first "contact:" line of a domain's file. Each file maps to its contact, and ID stands for the
-// applicant's identifier.
+// The contact is the first "contact:" line of a domain's file. The table maps a file's content to the expected contact. ID is a
+// placeholder for the applicant's identifier.
 func TestDomainFileContact(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
@@ -75,7 +76,7 @@ func TestDomainFileContact(t *testing.T) {
 		// A contact is dropped if it has a control character, is too long, or the file does not list the applicant.
 		"ID\ncontact: a\x1b[2Jb":                   "",
 		"ID\ncontact: " + strings.Repeat("a", 300): "",
-		"contact: owner@b.example":                 "", // not the applicant's
+		"contact: owner@b.example":                 "", // does not list the applicant
 	} {
 		file, err := parseDomainFile([]byte(strings.Replace(saved, "ID", string(id), 1)))
 		if got := file.check(id, "", err).Contact; got != want {

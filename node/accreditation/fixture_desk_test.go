@@ -19,11 +19,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the link's token.
+// requestLogLine matches the log line for a slow or failed request. The logged route is a pattern, so it does not contain the
+// link's token.
 var requestLogLine = regexp.MustCompile(
 	`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
-// startDesk serves the desk in dir for the registry at an address, and returns its link.
+// startDesk starts the clerk's page for the registry at address, with its data in dir. It returns the page's secret link.
 func (c *country) startDesk(address, dir string) (link string, stop func()) {
 	t := c.t
 	d, err := clerkpage.Open(dir, c.clientOf(address), newDomains(), time.Now)
@@ -50,7 +51,8 @@ func (c *country) startDesk(address, dir string) (link string, stop func()) {
 	return link, stop
 }
 
-// browse gets a page, or posts a form to it, and expects a status and a text. header alternates names and values.
+// browse gets a page, or posts form if it is not nil, and returns the body. The response must have the given status and contain
+// want. header alternates names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
@@ -77,7 +79,7 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 	return string(body)
 }
 
-// fillIn opens an application, and returns its address and its form with a decision.
+// fillIn opens an application's page. It returns the page's URL, and its form filled in with the verdict and the note.
 func fillIn(t *testing.T, link string, id registry.ID, verdict, note string) (string, url.Values) {
 	page := link + "application?id=" + string(id)
 	form := url.Values{"verdict": {verdict}, "note": {note}}
@@ -88,11 +90,11 @@ func fillIn(t *testing.T, link string, id registry.ID, verdict, note string) (st
 	return page, form
 }
 
-// download returns the desk's decisions, signed.
+// download downloads the decision file from the clerk's page, and signs it.
 func (c *country) download(link string) *accreditation.File {
 	c.t.Helper()
 	return c.sign([]byte(browse(c.t, link+"decisions.json", nil, 200, "")))
 }
 
-// prompt returns what the signer of a file is shown.
+// prompt returns the text that is shown to the file's signer.
 func prompt(f *accreditation.File) string { return strings.Join(f.Describe(), "\n") }

@@ -26,7 +26,7 @@ func expectNoText(t *testing.T, page string, texts ...string) {
 	}
 }
 
-// expectRefusal expects an error with this text that is neither a usage error nor an outage, since those have other exit codes.
+// expectRefusal checks that err contains want. err must be neither a usage error nor an outage, which have other exit codes.
 func expectRefusal(t *testing.T, err error, want string) {
 	t.Helper()
 	_, isUsage := errors.AsType[errtag.UsageError](err)

@@ -34,14 +34,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests run a real node in virtual time. Those of package clerkpage are here too, so that the node is linked only once.
+// These tests run a real node in virtual time. The tests for package clerkpage are here too, so that only one test binary links
+// the node.
 
-// memoryHost is the host of memnet's listeners. In these tests, localhost is its name.
+// memoryHost is the IP address of memnet's listeners. In these tests, localhost resolves to it.
 const memoryHost = "127.255.0.1"
 
 // TestMain puts the node's listener, and all connections to memoryHost, on the in-memory network.
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // each node leaves megabytes
+	debug.SetGCPercent(400) // each node leaves megabytes of garbage
 
 	httpservice.Listen = func(*net.ListenConfig, context.Context, string, string) (net.Listener, error) {
 		return memnet.Listen(), nil
@@ -55,13 +56,13 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// steadyClocks are the clocks of a machine whose uptime follows virtual time.
+// steadyClocks simulates a machine whose uptime follows virtual time.
 type steadyClocks struct{ clock.Machine }
 
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// country is a registry with its operator, and with companies that apply for accreditation. They share one domain, which lists
-// them all.
+// country is a test fixture: a registry, its operator, and companies that apply for accreditation. The companies share one
+// domain, which lists them all.
 type country struct {
 	t           *testing.T
 	url         string
@@ -90,7 +91,7 @@ func inCountry(t *testing.T, test func(*testing.T, *country)) {
 	})
 }
 
-// startNode returns when the node can serve proofs.
+// startNode starts a node, and waits until it can serve proofs.
 func (c *country) startNode() {
 	t := c.t
 	config := node.Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20}
@@ -130,7 +131,7 @@ func (c *country) must(err error) {
 	}
 }
 
-// clientOf returns a client that reads linearizably, and repeats no request.
+// clientOf returns a client that reads linearizably, and does not retry.
 func (c *country) clientOf(address string) *client.Client {
 	made, err := client.New(address, client.Options{Consistency: wire.Linearizable})
 	c.must(err)
@@ -162,7 +163,7 @@ type edit func(*registry.Record)
 func named(name string) edit      { return func(r *registry.Record) { r.Name = name } }
 func atDomain(domain string) edit { return func(r *registry.Record) { r.Domain = domain } }
 
-// using replaces the uses by one use for marketing of each class.
+// using returns an edit that replaces the record's uses with one marketing use per class.
 func using(classes ...string) edit {
 	return func(r *registry.Record) {
 		r.Uses = nil
@@ -202,7 +203,7 @@ func (c *country) history(id registry.ID) *registry.Replay {
 	return history
 }
 
-// signUpdate signs an update for the time after delay, and does not send it.
+// signUpdate signs an update that is dated delay from now. It does not submit the update.
 func (c *country) signUpdate(id registry.ID, delay time.Duration, edit edit) *registry.Operation {
 	c.t.Helper()
 	draft := wallet.Update(c.history(id))
@@ -215,7 +216,7 @@ func (c *country) update(id registry.ID, edit edit) {
 	c.submit(c.signUpdate(id, 0, edit).Bytes())
 }
 
-// setStatus gives a company a status with the epoch 1, without any check.
+// setStatus submits a status with epoch 1 directly, bypassing this package's checks.
 func (c *country) setStatus(id registry.ID, status registry.OrgStatus, reason string) {
 	c.t.Helper()
 	content := registry.StatusContent{Sub: id, Head: c.history(id).Lineage().Head, Status: status, Epoch: 1, Reason: reason,
@@ -243,7 +244,7 @@ func (c *country) fileOf(decisions ...accreditation.Decision) *accreditation.Fil
 	return f
 }
 
-// decide returns a signed file with one verdict on each of the companies as they are now.
+// decide returns a signed file with verdict v on each company's current application.
 func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accreditation.File {
 	c.t.Helper()
 	var decisions []accreditation.Decision
@@ -255,7 +256,7 @@ func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accredita
 	return c.sign(c.fileOf(decisions...).Bytes())
 }
 
-// sign reads a saved file of decisions, and signs it.
+// sign parses a decision file, and signs it.
 func (c *country) sign(saved []byte) *accreditation.File {
 	c.t.Helper()
 	f, err := accreditation.ParseFile("decisions.json", saved)
@@ -266,8 +267,8 @@ func (c *country) sign(saved []byte) *accreditation.File {
 
 // sending is the result of File.Send.
 type sending struct {
-	said     string // the messages
-	outcomes string // a line "RESULT NAME DETAIL" for each
+	said     string // the progress messages
+	outcomes string // one line "RESULT NAME DETAIL" per outcome
 	err      error
 }
 
@@ -281,7 +282,7 @@ func sendTo(ctx context.Context, to *client.Client, f *accreditation.File) (s se
 	return s
 }
 
-// expectSent sends a signed file. Its outcomes must match the pattern, from their start to their end.
+// expectSent sends a signed file. The pattern must match the whole text of the outcomes.
 func (c *country) expectSent(f *accreditation.File, pattern string) {
 	c.t.Helper()
 	s := sendTo(c.t.Context(), c.client, f)

@@ -13,20 +13,22 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// This file handles an update that an organisation has signed and handed in, in place of sending it. The operator approves it
-// before the registry has it, and sends both together. Both are signed for one agreed time: the update's iat.
+// This file handles handed-in updates. An organisation signs such an update and gives it to the operator instead of submitting
+// it. The operator approves the update, and submits the update and the approval together. Both are signed for one agreed time,
+// which is the update's iat.
 
-// maxNotice is how far ahead the agreed time may be. A signed approval cannot be withdrawn, so it must not lie around for long.
+// maxNotice is how far in the future the agreed time may be. A signed approval cannot be withdrawn, so it must not stay unused
+// for long.
 const maxNotice = 30 * 24 * time.Hour
 
-// FetchHandedIn is FetchApplication for the record as a handed-in update would leave it. It verifies the update's signature, and
-// refuses an update that the registry would not take at the agreed time.
+// FetchHandedInUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies the
+// update's signature, and rejects an update that the registry would not accept at the agreed time.
 func FetchHandedIn(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
 	asked, history, err := fetchApplication(ctx, c, update.ID)
 	if err != nil {
 		return nil, err
 	}
-	if asked.Head.Name == update.Name { // it was sent already, so only the status is missing
+	if asked.Head.Name == update.Name { // the update is already submitted, so only the status is missing
 		return asked, nil
 	}
 	if asked.Head.Name != update.Prev {
@@ -52,7 +54,7 @@ func FetchHandedIn(ctx context.Context, c *client.Client, update *registry.Opera
 
 func agreedTime(update *registry.Operation) time.Time { return time.Unix(update.Iat, 0).UTC() }
 
-// lastChance returns the latest time at which a registry with this policy takes the update.
+// lastChance returns the latest time at which a registry with this policy accepts the update.
 func lastChance(update *registry.Operation, policy registry.Policy) time.Time {
 	return time.Unix(update.Iat+policy.MaxClockSkew, 0).UTC()
 }
@@ -75,7 +77,7 @@ func checkAgreedTime(update *registry.Operation, policy registry.Policy, now tim
 	return nil
 }
 
-// registryTime returns the registry's clock as its last answer has stated it, or else this machine's.
+// registryTime returns the registry's current time according to its last response, or else the local time.
 func registryTime(c *client.Client) time.Time {
 	if now, known := c.Now(); known {
 		return now
@@ -83,7 +85,7 @@ func registryTime(c *client.Client) time.Time {
 	return time.Now()
 }
 
-// handedIn returns the update of a file that approves a handed-in update, and otherwise nil.
+// handedIn returns the handed-in update that the file approves, or nil if there is none.
 func (f *File) handedIn() *registry.Operation {
 	if len(f.Decisions) != 1 || !f.Decisions[0].HandedIn || f.Decisions[0].Verdict != Approved {
 		return nil
@@ -91,7 +93,8 @@ func (f *File) handedIn() *registry.Operation {
 	return f.heads[0]
 }
 
-// AgreedTime returns when the file's handed-in update is to be sent, and until when it can be. ok is false if it has none.
+// AgreedTime returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
+// file has no such update.
 func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
@@ -102,7 +105,8 @@ func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
-// The registry would take the approval some minutes earlier. But a status that is dated ahead blocks a suspension until then.
+// The registry would accept the approval a few minutes early. However, a status that is dated in the future prevents the operator
+// from suspending the organisation until that time.
 func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
 	say func(format string, args ...any)) error {
 	update := f.handedIn()
@@ -111,7 +115,7 @@ func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *re
 	}
 
 	at := agreedTime(update)
-	if walletdir.Retires(update.Content) { // the registry refuses it a moment too early, and states its clock in whole seconds
+	if walletdir.Retires(update.Content) { // must not arrive early, and the registry reports its time in whole seconds
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {
@@ -128,7 +132,7 @@ func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *re
 			return err
 		}
 
-		// The clocks may have drifted apart during the wait. An answer states the registry's anew.
+		// The clocks may have drifted apart during the wait. Any response updates the client's estimate of the registry's time.
 		if _, err := c.Record(ctx, update.ID); err != nil {
 			return fmt.Errorf("cannot read the registry at the agreed time, so nothing was sent: %w", err)
 		}
@@ -136,7 +140,7 @@ func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *re
 	return nil
 }
 
-// checkRegistryTakes returns an error if the registry does not know the signer of an approval, or has no route for approvals.
+// checkRegistryAccepts returns an error if the approval's signer is not an accreditation key of the registry's current policy.
 func checkRegistryTakes(ctx context.Context, c *client.Client, status *registry.StatusStatement) error {
 	about, err := c.Registry(ctx)
 	if err != nil {
@@ -149,7 +153,7 @@ func checkRegistryTakes(ctx context.Context, c *client.Client, status *registry.
 	return nil
 }
 
-// sleepUntil waits until the registry's clock, as last stated, has reached the agreed time.
+// sleepUntil waits until registryTime has reached at.
 func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 	for {
 		left := at.Sub(registryTime(c))
@@ -157,7 +161,7 @@ func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 			return nil
 		}
 
-		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // a timer stands still while the machine is suspended
+		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // timers stop while the machine is suspended
 			return errors.New("interrupted before the agreed time: nothing was sent")
 		}
 	}

@@ -40,7 +40,7 @@ func TestHandedInUpdateIsSentWithItsApprovalAtAgreedTime(t *testing.T) {
 		signed := c.approveUpdate(c.signUpdate(id, 12*time.Minute, named("Harbour")))
 		c.expectShown(id, "Vault: active, epoch 1")
 
-		// The only write is the pair, at the agreed time. Its response is lost.
+		// The only write must be the update with its approval, at the agreed time. The proxy drops its response.
 		lossy := c.losingResponses(func(r *http.Request) {
 			if r.URL.Path != wire.PathApprovals || time.Now().Before(agreed) {
 				t.Errorf("POST %s at %v, want the approval at %v", r.URL.Path, time.Now(), agreed)
@@ -71,7 +71,7 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 		forged := rogue.Must(registry.ParseOperation(slices.Concat(content, []byte("."), signature)))
 		expectRefusal(t, fetch(forged), "the registry would refuse the update")
 
-		// The operator is late, at each step.
+		// After the deadline, fetching, signing and sending all fail.
 		late := c.signUpdate(id, 0, named("Late"))
 		signed := c.approveUpdate(late)
 		time.Sleep(11 * time.Minute)
@@ -79,7 +79,7 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 		expectRefusal(t, signed.Sign(c.operatorKey, time.Now()), "too late")
 		c.expectSent(signed, "refused Late it is too late.*")
 
-		// The operator stops the wait. Then the organisation is suspended during the wait.
+		// First the operator interrupts the wait. On the second attempt, the organisation is suspended during the wait.
 		waits := c.signUpdate(id, 2*time.Minute, named("Waits"))
 		signed = c.approveUpdate(waits)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -89,7 +89,7 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 		time.AfterFunc(10*time.Second, func() { c.setStatus(id, registry.OrgSuspended, "") })
 		c.expectSent(signed, "refused Waits .*it is suspended now")
 
-		// The organisation has made another update since.
+		// The organisation submits a different update in the meantime.
 		c.update(id, using("Location"))
 		expectRefusal(t, fetch(waits), "has changed since this update was prepared")
 		expectRefusal(t, sendTo(t.Context(), c.client, signed).err, "has changed since it was read")
@@ -101,7 +101,7 @@ func TestHopelessApprovalIsRefusedBeforeTheWait(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		f := c.approveUpdate(c.signUpdate(c.accredited("Vault"), 2*time.Minute, named("Other")))
 
-		// The file's policy has a key that the policy in force lacks.
+		// The file is signed with a key that is in the file's policy, but not in the registry's current policy.
 		former := testkit.Key()
 		f.Policy.Accreditation = []jws.Multikey{former.Public().Multikey()}
 		c.must(f.Sign(former, time.Now()))
@@ -118,7 +118,7 @@ func TestSendWaitsOnIfClocksHaveDrifted(t *testing.T) {
 		began := time.Now()
 		signed := c.approveUpdate(c.signUpdate(id, 2*time.Minute, named("Other")))
 
-		// The registry's clock is a minute ahead when the wait begins, and no longer when it ends.
+		// The registry's clock is a minute ahead when the wait begins, and correct when it ends.
 		proxy := c.newProxy()
 		proxy.ModifyResponse = func(res *http.Response) error {
 			if time.Since(began) < 30*time.Second {
@@ -135,7 +135,8 @@ func TestSendWaitsOnIfClocksHaveDrifted(t *testing.T) {
 	})
 }
 
-// Whoever has the signed update can send it alone. The approval then ends the outage.
+// Anyone who has the signed update can submit it without the approval, which makes the organisation pending. Sending the approval
+// afterwards must make it active again.
 func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
 	inCountry(t, func(_ *testing.T, c *country) {
 		id := c.accredited("Vault")

@@ -9,19 +9,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Index finds look-alikes. It is immutable.
+// LookAlikeIndex finds organisations with a similar name or the same LEI. It is immutable.
 type Index struct {
 	listed   keyTable
-	newer    keyTable             // see With
+	newer    keyTable             // see WithOverrides
 	replaced map[registry.ID]bool // the organisations in newer
 }
 
-// NewIndex returns the index of all. It prefers the organisations that are not applicants, so that a flood of
-// applications cannot hide the one that they imitate.
+// NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the
+// established organisation that they imitate.
 func NewIndex(all []*Entry) Index { return Index{listed: newKeyTable(all)} }
 
-// With returns an index in which these entries are added to those of NewIndex, or replace them. It drops the entries of an
-// earlier With. Its cost does not depend on the size of x.
+// WithOverrides returns a copy of x in which the newer entries add to or replace the original ones. It discards the overrides of
+// any earlier call. Its cost does not depend on the size of x.
 func (x Index) With(newer []*Entry) Index {
 	x.newer = newKeyTable(newer)
 	x.replaced = make(map[registry.ID]bool, len(newer))
@@ -31,7 +31,7 @@ func (x Index) With(newer []*Entry) Index {
 	return x
 }
 
-// Alike returns up to maxAlike other organisations, with applicants last.
+// Find returns up to maxAlike look-alikes of e, with applicants last.
 func (x Index) Alike(e *Entry) (found []Alike) {
 	keys := keysOf(e)
 	matches := make([][]*Entry, len(keys))
@@ -55,7 +55,7 @@ func (x Index) Alike(e *Entry) (found []Alike) {
 	return found
 }
 
-// keyTable finds entries by the results of keysOf. A name has about as many keys as letters, so the table stores only their
+// keyTable looks up entries by the keys from keysOf. A name has about as many keys as letters, so the table stores only the keys'
 // hashes. The seed is random, so nobody can choose names whose hashes collide.
 type keyTable struct {
 	seed    maphash.Seed
@@ -92,12 +92,12 @@ func newKeyTable(all []*Entry) keyTable {
 	}
 
 	slices.SortFunc(t.rows, compareKeyRows)
-	t.rows = slices.Compact(t.rows) // a double letter gives one key twice
+	t.rows = slices.Compact(t.rows) // a double letter produces the same key twice
 	return t
 }
 
-// find returns the first entries with a key, without those in skip. They are one more than maxAlike, because the entry whose
-// look-alikes are wanted can be among them.
+// find returns the first entries that have key and are not in skip. It returns up to maxAlike+1 entries, because one of them can
+// be the entry that is being looked up.
 func (t keyTable) find(key string, skip map[registry.ID]bool) (found []*Entry) {
 	if len(t.rows) == 0 {
 		return nil

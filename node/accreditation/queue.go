@@ -17,21 +17,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// What waits for the operator.
+// The values of Entry.Waits: the reasons why an organisation is in the operator's queue.
 const (
 	WaitsNew     = "new"     // it has never had a status, or has changed its record after a decline
 	WaitsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
 	WaitsUses    = "uses"    // it is active, and has added or changed a use
 )
 
-// Entry is an organisation as the registry lists it, with the results of checks. Nothing proves it.
+// Entry is an organisation from the registry's list, with the results of the domain and look-alike checks. The list is not
+// verified against any proof.
 type Entry struct {
 	ID            registry.ID              `json:"id"`
 	Head          registry.OpID            `json:"head"`
 	Accreditation wire.AccreditationStatus `json:"standing"`
 	Waits         string                   `json:"waits,omitzero"`
 
-	// Since is when its status last changed. For WaitsUses, and after a decline, it is when its record last changed.
+	// Since is when the organisation's status last changed. For QueuedForUses, and for a new application after a decline, it is
+	// when the record last changed.
 	Since wire.Time `json:"since"`
 
 	Name         string           `json:"name"`
@@ -39,9 +41,9 @@ type Entry struct {
 	Jurisdiction registry.Country `json:"jurisdiction"`
 	Roles        []registry.Role  `json:"roles"`
 	Domain       string           `json:"domain,omitzero"`
-	Uses         []string         `json:"uses"`              // that are not accredited, as --use takes them
+	Uses         []string         `json:"uses"`              // unaccredited uses, in the format of --use
 	Special      []string         `json:"specialCategories"` // the classes in Uses that fall under Article 9 of the GDPR
-	Accredited   []string         `json:"-"`                 // the uses that are not in Uses
+	Accredited   []string         `json:"-"`                 // accredited uses
 
 	Check DomainCheck `json:"domainCheck"`
 	Alike []Alike     `json:"lookAlikes"`
@@ -104,8 +106,8 @@ func (e *Entry) Warnings() (all []string) {
 	return all
 }
 
-// List returns all organisations of a registry, in the order of Since. It checks nothing. progress can be nil; it gets
-// the number of organisations so far after each page.
+// ListOrganisations returns all organisations of a registry, sorted by Since. It runs no checks. If progress is not nil, it is
+// called after each page with the number of organisations read so far.
 func List(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
 	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
 		if err != nil {
@@ -129,7 +131,7 @@ func List(ctx context.Context, c *client.Client, progress func(count int)) (all 
 	return all, nil
 }
 
-// Reread returns the entries of some organisations as List would now. It leaves out those that are closed or unknown.
+// FetchEntries returns the current entries of the given organisations. It omits closed and unknown organisations.
 func Reread(ctx context.Context, c *client.Client, ids []registry.ID) (all []*Entry, _ error) {
 	err := c.Resolve(ctx, ids, func(line wire.ResolveLine) error {
 		if line.Record == nil || line.Record.Status != registry.Active {
@@ -145,7 +147,7 @@ func Reread(ctx context.Context, c *client.Client, ids []registry.ID) (all []*En
 }
 
 func listedEntry(shown wire.Record) (*Entry, error) {
-	var r struct { // without the keys, which take longest to decode
+	var r struct { // omits the keys, which are slowest to decode
 		Name         string             `json:"name"`
 		LEI          string             `json:"lei"`
 		Jurisdiction registry.Country   `json:"jurisdiction"`
@@ -161,12 +163,13 @@ func listedEntry(shown wire.Record) (*Entry, error) {
 		Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}), nil
 }
 
-// OldestFirst is the order of List.
+// OldestFirst compares entries by Since, and then by ID. ListOrganisations returns them in this order.
 func OldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
-// Queue returns the entries that wait, oldest first, each with its look-alikes. all is the result of List.
+// Queue returns the entries that await a decision, oldest first, and fills in their look-alikes. all must be the result of
+// ListOrganisations.
 func (x Index) Queue(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {
@@ -177,13 +180,14 @@ func (x Index) Queue(all []*Entry) (waiting []*Entry) {
 	return waiting
 }
 
-// The columns of the CSV file that dcann org accredit looks at beside the identifier.
+// The CSV columns that dcann org accredit reads, in addition to the identifier.
 const (
-	HeadColumn     = "head"     // the operation that the reader has seen
-	DecisionColumn = "decision" // a Verdict, or empty; only the desk adds it
+	HeadColumn     = "head"     // the operation that was reviewed
+	DecisionColumn = "decision" // a Verdict, or empty; only dcann org desk writes this column
 )
 
-// WriteCSV writes entries for a spreadsheet. more returns the cells of the added columns, and can be nil.
+// WriteCSV writes entries as CSV for a spreadsheet. added names extra columns. more returns an entry's cells for those columns,
+// and can be nil.
 func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {
 	if _, err := io.WriteString(w, table.BOM); err != nil {
 		return err

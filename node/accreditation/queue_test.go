@@ -29,11 +29,11 @@ func (c *country) expectWaiting(n int) {
 		c.t.Fatalf("the queue has %d applications, want %d", got, n)
 	}
 
-	time.Sleep(3 * time.Second) // virtual time: the node counts once a second
+	time.Sleep(3 * time.Second) // virtual time; the node updates the metric once a second
 	browse(c.t, c.url+"/metrics", nil, 200, fmt.Sprintf("\ndcann_applications_waiting %d\n", n))
 }
 
-// The queue has new companies, changed names and new uses, each with its warnings.
+// The queue lists new companies, changed names and new uses, each with its warnings.
 func TestQueueHasEachKindOfApplication(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		used := c.apply("Firm 1")
@@ -53,7 +53,8 @@ func TestQueueHasEachKindOfApplication(t *testing.T) {
 			fmt.Fprintln(&got, e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses)
 		}
 
-		// The columns are: what waits, name, domain check, contact, number of look-alikes, special data classes, and uses.
+		// The columns are: reason for queueing, name, domain check, contact, number of look-alikes, special data classes, and
+		// uses.
 		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
 			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
 			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
@@ -122,7 +123,7 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 		decisions := declineAtDesk()
 		c.expectWaiting(1)
 
-		// An earlier release wrote no member "public", and promised that a decline is not signed.
+		// Files from earlier releases have no "public" member. Those releases promised that a decline is never signed.
 		expectNothingToSign(strings.Replace(decisions, `"public"`, `"unknown"`, 1))
 
 		signed := c.sign([]byte(decisions))
@@ -140,12 +141,12 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 		late := c.sign([]byte(declineAtDesk()))
 		c.expectSent(c.decide(accreditation.Approved, id), "accredited Firm SAS")
 
-		// No decline suspends an organisation that has been accredited.
+		// A late decline must not suspend an organisation that has been accredited.
 		c.expectSent(late, "refused Firm SAS .*it is active now")
 		c.update(id, named("Bank"))
 		expectNothingToSign(declineAtDesk())
 
-		// An update does not end an ordinary suspension, whatever its reason.
+		// An update does not lift an ordinary suspension, even if its reason is "declined".
 		c.setStatus(id, registry.OrgSuspended, "declined")
 		c.update(id, named("Bank SA"))
 		c.expectWaiting(0)

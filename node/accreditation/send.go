@@ -15,16 +15,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Outcome.Result. A decline that is in force has the result Declined.
+// The values of Outcome.Result. A successful decline has the result Declined.
 const (
 	Accredited = "accredited"
 	Already    = "already-accredited"
-	Prepared   = "prepared" // it is in a file for dcann sign
+	Prepared   = "prepared" // written to a file for dcann sign
 	Refused    = "refused"
-	Unanswered = "unanswered" // sending it again finds out
+	Unanswered = "unanswered" // the result is unknown; send again to find out
 )
 
-// Outcome is what has become of a decision.
+// Outcome is the result of submitting one decision.
 type Outcome struct {
 	ID     registry.ID `json:"id"`
 	Name   string      `json:"name"`
@@ -32,7 +32,7 @@ type Outcome struct {
 	Detail string      `json:"detail,omitzero"`
 }
 
-// Fail notes why a decision has not taken effect.
+// Fail records err as the reason why the decision has not taken effect.
 func (o *Outcome) Fail(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
@@ -41,11 +41,13 @@ func (o *Outcome) Fail(err error) {
 	}
 }
 
-// sentAtOnce is how many statuses are on their way at a time, so that they share a registry's writes to disk.
+// sentAtOnce is the number of statuses that are sent concurrently, so that the registry can batch their disk writes.
 const sentAtOnce = 8
 
-// Send sends the statuses of a signed file. For a handed-in update it first waits until the agreed time. It is safe to repeat.
-// say reports that wait. explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
+// Send submits the statuses of a signed file, and is safe to repeat. c must read linearizably.
+//
+// For a handed-in update, Send first waits until the agreed time, and announces the wait through say. It passes each failed
+// status's iat and error to explain, which can add advice.
 func (f *File) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
@@ -85,12 +87,12 @@ func (f *File) Send(ctx context.Context, c *client.Client, say func(format strin
 				o.Result = string(Declined)
 			}
 			if o.Result == Unanswered {
-				return err // each of the others would wait for the registry as long
+				return err // cancel the rest, which would wait just as long
 			}
 			return nil
 		})
 	}
-	_ = work.Wait() // the outcomes have the error
+	_ = work.Wait() // the error is already in outcomes
 
 	return slices.DeleteFunc(outcomes, func(o Outcome) bool { return o.ID == "" }), nil
 }
@@ -119,11 +121,11 @@ func (f *File) send(ctx context.Context, c *client.Client, i int, status *regist
 	return Accredited, err
 }
 
-// check returns an error if the organisation has changed since it was read. done is true if the status is in force already. head
-// is the operation that the status names.
+// check returns an error if the organisation has changed since the operator reviewed it. done is true if the status is already in
+// force. head is the operation that the status refers to.
 //
-// The registry's own rule is weaker: it takes a status for an earlier operation with the same identity, and one that ends a
-// suspension which the reader never saw.
+// The registry's own rule is weaker. It accepts a status for an earlier operation with the same identity, and a status that lifts
+// a suspension which the operator never saw.
 func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
 	status *registry.StatusStatement) (done bool, _ error) {
 	now, err := c.Record(ctx, status.Sub)
@@ -144,7 +146,8 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 		return true, nil
 	}
 
-	// Somebody has sent the handed-in update alone, and so caused the outage that the status ends.
+	// If somebody has submitted the handed-in update by itself, the organisation has become pending. The status is still wanted,
+	// because it ends that outage.
 	sentAlone := d.HandedIn && isHead && orgStatus.Status == registry.OrgPending && orgStatus.Epoch == d.Accreditation.Epoch
 	if *orgStatus != d.Accreditation && !sentAlone {
 		return false, fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",

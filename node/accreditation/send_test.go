@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// losingResponses returns a client whose writes reach the registry, but get no response. It shows each write to seen.
+// losingResponses returns a client whose writes reach the registry, but get no response. It calls seen with each write.
 func (c *country) losingResponses(seen func(*http.Request)) *client.Client {
 	proxy := c.newProxy()
 	server := memnet.Serve(c.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -38,7 +38,7 @@ func TestApprovalHoldsOnlyIfApplicantIsUnchanged(t *testing.T) {
 		c.update(addsUse, using("Age", "Health"))
 		c.setStatus(suspended, registry.OrgSuspended, "")
 
-		// The first submission loses its response. The repeat reports the outcome for each applicant.
+		// The response to the first submission is lost. The retry reports the outcome for each applicant.
 		first := sendTo(t.Context(), c.losingResponses(func(*http.Request) {}), signed)
 		expectMatch(t, first.outcomes, "^unanswered Stays")
 		c.expectSent(signed, "already-accredited Stays\nrefused Renames .*has changed.*\nrefused Adds a use .*has changed.*\n"+

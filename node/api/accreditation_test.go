@@ -26,7 +26,7 @@ func answeredMetadata(t *testing.T, a answer) wire.DocumentMetadata {
 	return r.DocumentMetadata
 }
 
-// askBoth returns the answers of the home node and of the resolver, after each has had the chance to cache it.
+// askBoth requests path three times each from the home node and the resolver, so that the responses include cached ones.
 func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answers []answer) {
 	t.Helper()
 	b.askResolver(t, wire.RecordPath(id)+"?consistency=linearizable") // renews the resolver's proof
@@ -36,7 +36,7 @@ func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answe
 	return answers
 }
 
-// The metadata and the JWK Sets follow each change of an organisation's status, also from the caches.
+// The DID metadata and the JWK Sets reflect each change of an organisation's status, even when they are served from a cache.
 func TestStandardRoutesShowAccreditation(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 		vault := b.home.organisation("Vault", "https://a.example/")
 		expect := func(status registry.OrgStatus, epoch uint64) {
 			t.Helper()
-			time.Sleep(time.Second) // so that the next status differs from all earlier ones
+			time.Sleep(time.Second) // so that the next status has a new iat
 			want := &wire.Accreditation{Status: status, Epoch: epoch, Roles: vault.record.Roles}
 			for _, a := range b.askBoth(t, vault.id, wire.PathIdentifiers+string(vault.id)) {
 				if got := answeredMetadata(t, a).Accreditation; !reflect.DeepEqual(got, want) {
@@ -69,7 +69,7 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 			for _, a := range b.askBoth(t, vault.id, jwksPath(vault.id)) {
 				wantKeys(t, a, vault.id, keys...)
 			}
-			for _, a := range b.askBoth(t, vault.id, wire.RecordPath(vault.id)) { // for old receipts
+			for _, a := range b.askBoth(t, vault.id, wire.RecordPath(vault.id)) { // the record keeps its keys, to verify old receipts
 				expectText(t, a, string(vault.record.Keys[0].Key), true)
 			}
 		}
@@ -78,7 +78,7 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 		vault.accredit(registry.OrgActive)
 		expect(registry.OrgActive, 1)
 
-		// The organisation gives itself a role, and drops it again. That version must not count as accredited.
+		// The organisation adds a role, and drops it again. The version with the extra role must not be reported as accredited.
 		unchecked := vault.update(func(r *registry.Record) { r.Roles = append(r.Roles, registry.RoleAttestor) })
 		expect(registry.OrgPending, 1)
 		vault.update(func(r *registry.Record) { r.Roles = r.Roles[:1] })
@@ -151,7 +151,7 @@ func TestMetadataSaysWhyStrandsAreWithheld(t *testing.T) {
 	})
 }
 
-// The passport moves abroad, and its vault stays. The node of her new country must not say that the vault is absent.
+// The passport moves abroad, but its vault stays in the old country. The new country's node must not report the vault as absent.
 func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -165,7 +165,8 @@ func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
 			t.Errorf("got %+v, want an incomplete document", m)
 		}
 
-		// A document without metadata has only the header, so its ETag must differ from that of a complete one.
+		// For a document without metadata, only a header shows that it is incomplete. Its ETag must therefore differ from that of
+		// a complete document with the same body.
 		for range 3 {
 			a := b.abroad.get(path, "Accept", wire.TypeDID).want(t, http.StatusOK)
 			sum := sha256.Sum256(a.body)
@@ -191,7 +192,7 @@ func TestApprovalRoute(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
 
-		// A JWT library may give the update the high form of its ES256 signature.
+		// Some JWT libraries produce the high-S form of an ES256 signature, so the update is sent in that form.
 		p256 := testkit.KeyOf(jws.ES256)
 		vault.update(func(r *registry.Record) { r.Rotation[0] = p256.Public().Multikey() })
 		vault.rotation[0] = p256

@@ -24,7 +24,7 @@ type indexHeader struct {
 	value []string
 }
 
-// indexValue returns the applied index as a header value. Only a write changes it, so reads share the value.
+// indexValue returns the applied index as a header value. The value is cached, because only a write changes it.
 func (s *localState) indexValue() []string {
 	last := s.index.Load()
 	now := s.appliedCursor()

@@ -18,8 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestReadsReportStaleness checks that every read tells its staleness, measured before anything was looked up,
-// and that no write does.
+// Every read response must report the node's staleness, measured before the lookup. Write responses must not report it.
 func TestReadsReportStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -39,14 +38,14 @@ func TestReadsReportStaleness(t *testing.T) {
 		}
 
 		did := string(p.id)
-		absent := registry.ID(did[:len(did)-2] + "aa") // an a as the last letter is always canonical
+		absent := registry.ID(did[:len(did)-2] + "aa") // "a" is always canonical as the last letter
 		if absent == p.id {
 			absent = registry.ID(did[:len(did)-2] + "ba")
 		}
 
 		expectOnAllReads := func(query, want string) {
 			t.Helper()
-			for range 3 { // the later ones come from the cache
+			for range 3 { // later responses come from the cache
 				expectStaleness(f.get(wire.PathIdentifiers+did+query), want)
 			}
 			expectStaleness(f.get(wire.RecordPath(p.id)+query), want)
@@ -66,7 +65,7 @@ func TestReadsReportStaleness(t *testing.T) {
 		expectOnAllReads("?consistency=stale&min_index=1", "4")
 		expectOnAllReads("?consistency=linearizable", "0")
 
-		// A node that does not know its staleness says so, even in a 304.
+		// A node that does not know its staleness reports it as unknown, even in a 304.
 		cl.staleness = func() (time.Duration, bool) { return 0, false }
 		expectOnAllReads("?consistency=stale", wire.StalenessUnknown)
 		expectStaleness(f.get(wire.PathRegistry), wire.StalenessUnknown)
@@ -74,7 +73,7 @@ func TestReadsReportStaleness(t *testing.T) {
 		etag := f.get(stale).Header.Get("Etag")
 		expectStaleness(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
 
-		// The answer to a write has no such header.
+		// The response to a write has no staleness header.
 		expectStaleness(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
 
 		// CORS lets browsers read the header, and every exposed header is documented.
@@ -89,11 +88,12 @@ func TestReadsReportStaleness(t *testing.T) {
 			}
 		}
 		cl.staleness = nil
-		expectStaleness(f.get(wire.RecordPath(p.id)), "0") // the only voter
+		expectStaleness(f.get(wire.RecordPath(p.id)), "0") // a sole voter is never stale
 	})
 }
 
-// The clock may be put forward, or the process stand still, just after the cluster has allowed a bounded read.
+// The clock may jump forward, or the process may be paused, just after the cluster has allowed a bounded read. The read must
+// still be rejected if the data is then too old.
 func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id)} {
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness, true }
 			f.get(path).want(t, http.StatusOK)
-			f.get(path).want(t, http.StatusOK) // puts the answer into the cache
+			f.get(path).want(t, http.StatusOK) // caches the response
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness + 1, true }
 			if a := f.get(path); a.StatusCode != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
 				t.Errorf("%s: status %d, %v, want 503 with Retry-After", path, a.StatusCode, a.Header)
@@ -116,8 +116,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	})
 }
 
-// TestStalenessIsMeasuredBeforeLookup checks that the answer shows a write that happens after the headers were
-// determined, but before the look-up.
+// A write that lands after the staleness is measured, but before the lookup, must appear in the response.
 func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -130,7 +129,7 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
 			f.get(path)
-			f.get(path) // puts the answer into the cache
+			f.get(path) // caches the response
 			op := p.sign(nil)
 
 			// The handler calls this hook to measure staleness, so the write lands exactly at that moment.
@@ -149,8 +148,7 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	})
 }
 
-// TestWriteResponseHasEntryIndex checks that the answer to a write has the index of its entry, even on a node that
-// has not applied it yet.
+// The response to a write must carry the Raft index of its entry, even on a node that has not applied the entry yet.
 func TestWriteResponseHasEntryIndex(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -171,8 +169,8 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			return c.Number()
 		}
 
-		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it
-		// gets no index. known says that the operation had been accepted before.
+		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it gets no
+		// index. known is whether the operation had been accepted before.
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated
@@ -215,8 +213,8 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 	})
 }
 
-// TestCreationLimitUsesNewestStateOnLaggingNode checks a creation from an address over its limit. The node must
-// judge it by the newest state, not by its own old one. If it cannot get the newest state, it must not judge at all.
+// When an address is over its creation limit, the node must validate the creation against the cluster's newest state, not its own
+// lagging copy. If it cannot catch up, it must respond with Unavailable.
 func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -244,7 +242,7 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 		op := draft()
 		send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
 
-		// While the node cannot get the newest state, it answers Unavailable instead of Quota.
+		// While the node cannot catch up, it responds with Unavailable instead of Quota.
 		cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
 			t.Errorf("without a leader: got %+v, want RetryAfter 3", p)
@@ -253,7 +251,7 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 		cl.read = context.DeadlineExceeded
 		send().problem(t, registry.Unavailable)
 
-		// With the newest state, the creation is over the limit, unless it turns out to be accepted already.
+		// Once the node has caught up, the creation gets Quota, unless it turns out to have been accepted already.
 		cl.read = nil
 		send().problem(t, registry.Quota)
 		cl.onReadIndex = func() { // meanwhile another node accepts the creation, and this node catches up
@@ -353,8 +351,8 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 	})
 }
 
-// TestJustStartedNodeAsksLeaderBeforeRefusingRead checks that a node does not refuse reads only because it has not
-// heard from a leader since its start. A node that has lost its leader refuses at once.
+// A node that has not heard from a leader since it started must try ReadIndex before it rejects a bounded read. A node that has
+// lost its leader rejects the read at once.
 func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -377,7 +375,7 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 			wire.PathIdentifiers + string(p.id),
 			wire.PathEvents + "?follow=false",
 		} {
-			// The node has never heard from a leader. It asks one, and refuses only if that fails.
+			// The node has never heard from a leader. It calls ReadIndex, and rejects the read only if that fails.
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
 				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)

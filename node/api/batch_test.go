@@ -31,7 +31,7 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 	return list
 }
 
-// A batch lookup answers with one line for each identifier, in order. A bad identifier fails only its own line.
+// A batch lookup returns one line for each identifier, in order. A bad identifier fails only its own line.
 func TestResolveBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -128,8 +128,8 @@ func TestResolveBatch(t *testing.T) {
 	})
 }
 
-// TestOperationBatch checks that results come in order, and that lines for one identifier build on each
-// other. If one of them fails, the later ones for the same identifier fail, too, but no others.
+// Results come in the order of the lines, and lines for the same identifier are applied in order. When a line fails, the later
+// lines for its identifier fail too, but other lines are unaffected.
 func TestOperationBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -192,7 +192,7 @@ func TestOperationBatch(t *testing.T) {
 			}
 		}
 
-		text := bytes.TrimSuffix(body.Bytes(), []byte("\n")) // the last line may lack its line end
+		text := bytes.TrimSuffix(body.Bytes(), []byte("\n")) // the last line needs no newline
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, http.StatusOK)
 		got := ndjson[wire.BatchLine](t, a.body)
 		if len(got) != len(want) {
@@ -210,7 +210,7 @@ func TestOperationBatch(t *testing.T) {
 			}
 		}
 
-		// In the second batch, the operations that were accepted are known.
+		// When the batch is sent again, each accepted operation gets 200 and its original result.
 		again := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, 200).body)
 		for i, line := range again {
 			if want[i] == 201 && (line.Status != 200 || *line.Seq != *got[i].Seq || *line.Position != *got[i].Position) {
@@ -220,7 +220,8 @@ func TestOperationBatch(t *testing.T) {
 	})
 }
 
-// The first line names its passport, but its signer is no key. The second is good, and must still be skipped.
+// The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
+// because it is for the same passport.
 func TestLineAfterMalformedOperationIsSkipped(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -274,7 +275,7 @@ func TestOperationBatchLimits(t *testing.T) {
 		}
 
 		req.Header.Set("Content-Type", wire.TypeNDJSON)
-		if res, err := f.client.Do(req); err == nil { // otherwise the connection was cut, which is allowed, too
+		if res, err := f.client.Do(req); err == nil { // the server may also close the connection
 			defer res.Body.Close()
 			if res.StatusCode != http.StatusRequestEntityTooLarge {
 				t.Errorf("endless body: got status %d, want 413", res.StatusCode)
@@ -283,7 +284,7 @@ func TestOperationBatchLimits(t *testing.T) {
 	})
 }
 
-// endlessBody is a body without an end.
+// endlessBody is a request body that repeats unit forever.
 type endlessBody struct {
 	unit []byte
 	at   int
@@ -361,8 +362,8 @@ func TestOrganisations(t *testing.T) {
 	})
 }
 
-// Paging through a history yields every operation once, in order. A strand (an entry for a vault) with the visibility
-// Granted is disclosed neither there nor in the record.
+// Paging through a history yields every operation once, in order. A private strand is disclosed neither in the history nor in the
+// record.
 func TestHistoryPages(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

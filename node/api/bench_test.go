@@ -27,9 +27,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The benchmarks measure over real connections on loopback. They run both servers in alternating rounds in
-// one process, and report ratios of medians (scripts/bench/README.md). The client does as little as
-// possible, so that the difference is that of the servers.
+// The benchmarks use real connections on loopback. They run the measured server and its baseline in alternating rounds in one
+// process, and report ratios of medians (scripts/bench/README.md). The client does as little as possible, so that the ratio
+// reflects the servers.
 
 const (
 	benchRounds      = 5
@@ -37,8 +37,7 @@ const (
 	benchConnections = 32
 )
 
-// wireClient sends requests that were made beforehand. It finds the end of an answer by its length or its
-// chunks.
+// wireClient is a minimal HTTP client that sends preformatted requests. It parses a response only far enough to find its end.
 type wireClient struct {
 	conn net.Conn
 	in   *bufio.Reader
@@ -52,7 +51,7 @@ func dial(b testing.TB, address string) *wireClient {
 	return &wireClient{conn, bufio.NewReaderSize(conn, 64<<10)}
 }
 
-// do sends request and returns how many bytes the body has. An answer that is not a success is an error.
+// do sends request, and returns the length of the response body. An unsuccessful status is an error.
 func (c *wireClient) do(request []byte) (int, error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return 0, err
@@ -105,8 +104,8 @@ func (c *wireClient) chunks() (total int, err error) {
 	}
 }
 
-// rate returns how many requests the server at address answers per second, and per second of this process's
-// processor time. A busy machine does not change the second number. pick chooses the next request.
+// rate measures the throughput of the server at address, in requests per second and per CPU second of this process. The second
+// figure does not depend on other load on the machine. pick chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)
@@ -151,8 +150,8 @@ func (s *series) round(b testing.TB, address string, connections int, pick func(
 	s.cpu = append(s.cpu, cpu)
 }
 
-// compare reports the rates of ours and baseline, and the ratios of both measures. Each request of ours counts
-// as n.
+// compare reports the throughput of ours and of baseline, and their ratios by wall-clock time and by CPU time. One request in
+// ours is weighted as n requests.
 func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
 	b.ReportMetric(median(baseline.second), "theirs/s")
@@ -166,8 +165,8 @@ func median(list []float64) float64 {
 	return list[len(list)/2]
 }
 
-// bareServer is the benchmarks' baseline. It uses echo, and answers every request with the same bytes and
-// headers, without looking anything up.
+// bareServer starts the benchmarks' baseline, and returns its address. It is an echo server that responds to every request with
+// the body and headers of sample, without any lookup.
 func bareServer(b testing.TB, sample answer, config *http.Server) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -189,7 +188,7 @@ func bareHandler(sample answer) http.Handler {
 	values := map[string][]string{}
 	const autoLengthBytes = 2048 // the longest body for which net/http sets Content-Length itself
 	for name, v := range sample.Header {
-		if name != "Date" && (name != "Content-Length" || len(body) > autoLengthBytes) { // net/http adds them
+		if name != "Date" && (name != "Content-Length" || len(body) > autoLengthBytes) { // net/http adds these headers
 			values[name] = v
 		}
 	}
@@ -239,7 +238,7 @@ func createPassports(f *fixture, n int) []registry.ID {
 	return ids
 }
 
-// signCreate signs the create of a passport with one strand at provider.
+// signCreate signs the operation that creates a passport with one strand at provider.
 func signCreate(f *fixture, provider *party) *registry.Operation {
 	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
@@ -278,7 +277,7 @@ func warm(b testing.TB, address string, all [][]byte) {
 	}
 }
 
-// BenchmarkHotResolve compares resolving 10,000 identifiers, requested by Zipf's law, with the bare handler.
+// BenchmarkHotResolve compares lookups of 10,000 identifiers, in a Zipf distribution, with the baseline server.
 func BenchmarkHotResolve(b *testing.B) {
 	f := newFixture(b, fixtureOptions{})
 	ids := createPassports(f, passportCount(10_000))
@@ -305,8 +304,8 @@ func BenchmarkHotResolve(b *testing.B) {
 	}
 }
 
-// BenchmarkBatchResolve compares identifiers per second in batches of 10,000 with single requests, from the
-// cache and without it.
+// BenchmarkBatchResolve compares the identifiers resolved per second by batches of 10,000 and by single requests, with and
+// without the cache.
 func BenchmarkBatchResolve(b *testing.B) {
 	for name, cacheBytes := range map[string]int64{"hot": 0, "uncached": -1} {
 		b.Run(name, func(b *testing.B) {
@@ -366,7 +365,7 @@ func BenchmarkJWKSet(b *testing.B) {
 	}
 }
 
-// discard is a response writer that discards the answer.
+// discard is an http.ResponseWriter that discards the response.
 type discard struct{ header http.Header }
 
 func (d *discard) Header() http.Header         { return d.header }
@@ -395,7 +394,8 @@ func BenchmarkHandler(b *testing.B) {
 	}
 }
 
-// BenchmarkRecord measures how long it takes to read the view of an answer that is not in the cache, and to check a cached one.
+// BenchmarkRecord measures reading a record from the store, as on a cache miss, and checking that a cached record is still
+// current.
 func BenchmarkRecord(b *testing.B) {
 	f := newFixture(b, fixtureOptions{})
 	holder, _, _ := f.passportWithProvider("https://vault.example/")

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestBinding sends requests in the form that the HTTP(S) binding of DID Resolution gives them. In a request,
-// DID stands for a passport with the services strand-1 and strand-2, and NOBODY for a DID without a record.
+// The requests follow the HTTP(S) binding of DID Resolution. In the table, DID is a placeholder for a passport with the services
+// strand-1 and strand-2, and NOBODY for a DID without a record.
 func TestBinding(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -27,15 +27,15 @@ func TestBinding(t *testing.T) {
 
 		for name, c := range map[string]struct {
 			path, accept string
-			postType     string // the media type of a POST; "none": a POST without one; "": a GET
+			postType     string // the POST's media type; "none" for a POST without one; "" for a GET
 			body         string
 			status       int
 			mediaType    string
-			code         wire.ResolutionCode // of an error
+			code         wire.ResolutionCode // the expected error, if any
 			location     string
-			has, lacks   []string // in the answer's body
+			has, lacks   []string // substrings of the response body
 		}{
-			// Bad requests get their error in the kind of result that they asked for. In a path, %23 is "#" and %3F is "?".
+			// An error is returned in the result format that the request asked for. In a path, %23 is "#" and %3F is "?".
 			"dereferencing what is no DID URL": {path: "hello", accept: wire.TypeDereferenced,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 			"dereferencing a DID of no form": {path: "did:dcann:zz:b", accept: wire.TypeDereferenced,
@@ -102,7 +102,7 @@ func TestBinding(t *testing.T) {
 			"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID,
 				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
 
-			// A reference must stay within the service. That is checked before the DID is looked up.
+			// relativeRef must stay within the service's URL. This is checked before the DID is looked up.
 			"a document and a reference to another host": {path: "DID?service=strand-1&relativeRef=http://evil/", accept: wire.TypeDID,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 			"a document and a reference out of the service": {path: "DID?service=strand-1&relativeRef=../x", accept: wire.TypeDID,

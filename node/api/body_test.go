@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// startPost starts a request with a body from an address. The caller sends the body through the returned writer.
-// The answer comes through the channel.
+// startPost starts a POST request from the client address from. The caller writes the body to the returned writer, and receives
+// the response from the channel.
 func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-chan answer) {
 	f.Helper()
 	r, w := io.Pipe()
@@ -41,16 +41,16 @@ func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-c
 	return w, answered
 }
 
-// drip sends piece bytes of a body every 10 ms, or one byte and then nothing if piece is 0. It returns the
-// answer.
-func (f *fixture) drip(path, contentType string, piece int) answer {
+// drip posts a slow body, and returns the response. It sends chunkSize bytes every 10 ms. If chunkSize is 0, it sends one byte
+// and then stalls.
+func (f *fixture) drip(path, contentType string, chunkSize int) answer {
 	w, answered := f.startPost(path, contentType, "192.0.2.1")
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
-		text := strings.Repeat("\n", max(piece, 1))
+		text := strings.Repeat("\n", max(chunkSize, 1))
 		for {
-			if _, err := io.WriteString(w, text); err != nil || piece == 0 {
+			if _, err := io.WriteString(w, text); err != nil || chunkSize == 0 {
 				return
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -71,8 +71,7 @@ func (f *fixture) drip(path, contentType string, piece int) answer {
 // trustLoopbackProxy makes the server trust X-Forwarded-For from loopback, so that a test can act as many clients.
 var trustLoopbackProxy = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
-// TestUnfinishedBatchesDoNotBlockOtherClients checks that batches whose rest never comes do not hold up the batches of
-// others.
+// Batches whose bodies stall halfway must not delay other clients' batches.
 func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -93,7 +92,7 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 				share: wire.MaxResolvesPerAddress,
 			},
 		} {
-			// Twenty addresses each start as many requests as they may, and send only a part of each body.
+			// Twenty addresses each start the maximum number of requests, and send only part of each body.
 			const addresses = 20
 			for i := range addresses {
 				for range c.share {
@@ -103,14 +102,14 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 			}
 			testkit.Eventually(t, "all unfinished requests are in flight", func() bool { return c.budget.Used() == int64(addresses*c.share) })
 
-			// A whole request from another address is still answered.
+			// A complete request from another address still succeeds.
 			f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 		}
 	})
 }
 
-// TestSlowRequestBodyTimesOut checks three senders: one falls silent, one is too slow, and one never ends. Each loses its
-// place, and the answer says why.
+// One sender stalls, one is too slow, and one never finishes. Each must get a 408 that gives the reason, and its concurrency slot
+// must be released.
 func TestSlowRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -125,9 +124,9 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 		}})
 
 		for _, c := range []struct {
-			what   string
-			server *fixture
-			piece  int // bytes every 10 ms; 0: silence
+			what      string
+			server    *fixture
+			chunkSize int // bytes every 10 ms; 0 stalls
 		}{
 			{"silence", f, 0}, {"dripping", f, 1}, {"no end", shortTimeout, 100},
 		} {
@@ -136,10 +135,10 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 				wire.PathResolve:    wire.TypeJSON,
 				wire.PathOperations: wire.TypeOperation,
 			} {
-				if c.piece > 1 && path != wire.PathBatch {
-					continue // the other bodies are too small for this
+				if c.chunkSize > 1 && path != wire.PathBatch {
+					continue // the other routes' size limits are too low for this case
 				}
-				a := c.server.drip(path, contentType, c.piece)
+				a := c.server.drip(path, contentType, c.chunkSize)
 				if a.Response == nil {
 					t.Fatalf("%s, %s: no answer", c.what, path)
 				}

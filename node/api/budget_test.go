@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share in flight, and that
-// other addresses keep theirs. When a request ends, its place is free again.
+// An address can have only a limited number of requests in flight, and reaching that limit does not affect other addresses. When
+// a request ends, its slot is released.
 func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			}
 		}
 
-		// First the limit on event streams.
+		// Check the limit on event streams.
 		var last *eventReader
 		for range wire.MaxStreamsPerAddress {
 			last = f.followEvents(wire.PathEvents, header, one)
@@ -53,7 +53,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
 
-		// Then the limits on batches of operations and of identifiers.
+		// Check the limits on batches of operations and of identifiers.
 		for _, c := range []struct {
 			path, contentType, body string
 			budget                  *limit.Budget
@@ -68,7 +68,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
 			var open []*io.PipeWriter
 			var answers []<-chan answer
-			for range c.maximum { // bodies that do not end
+			for range c.maximum { // requests whose bodies stay open
 				w, answered := f.startPost(c.path, c.contentType, one)
 				open = append(open, w)
 				answers = append(answers, answered)
@@ -105,13 +105,13 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	})
 }
 
-// heldBy returns how much of b an address holds.
+// heldBy returns how much of the budget b an address is using.
 func heldBy(b *limit.Budget, addr string) int64 {
 	return b.Held(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
-// TestBatchMayOutlastBodyDeadline checks a batch whose operations take longer than the time for its body. The passed
-// deadline must not look as if the client had gone.
+// A batch's operations may take longer than the deadline for reading its body. The server must not mistake the expired deadline
+// for a disconnected client.
 func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -133,14 +133,13 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 			t.Errorf("slow operation: got the problem %+v, want status 201", got[0].Problem)
 		}
 
-		// A sender whose batch is refused as a whole, and late, still gets the answer.
+		// The client also gets the response if the whole batch is rejected after the deadline.
 		long := append(line, strings.Repeat("x", wire.MaxBatchLine+1)...)
 		f.post(wire.PathBatch, wire.TypeNDJSON, long).problem(t, registry.TooLarge)
 	})
 }
 
-// TestPendingBodyReservesLittleMemory checks that clients which announce bodies but send none leave memory for the
-// requests of others.
+// Clients that announce a body but do not send it must leave memory for other requests.
 func TestPendingBodyReservesLittleMemory(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -149,7 +148,7 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
 		testkit.Eventually(t, "the request", func() bool { return f.Limits.Memory.Used() == lookup.AnnouncedBytes })
 
-		// Block parsing, so that the request stays in flight with its full reservation once the body has come.
+		// Block parsing, so that the request stays in flight with its full reservation once the body has arrived.
 		free := takeAllTokens(f.writes.parseTokens)
 		_, _ = w.Write(p.sign(nil).Bytes())
 		w.Close()
@@ -164,8 +163,7 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in limits.md with the constants of the API. The
-// first rows are those of package node, which has a test for them.
+// The table of budgets in limits.md must match the API's constants. A test in package node covers the table's first rows.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -209,7 +207,7 @@ func TestBudgetsTable(t *testing.T) {
 			}
 		}
 
-		// The table gives some limits in words, such as "half the processors". Check those on a real server.
+		// The table states some limits in words, such as "half the cores". Check these on a real server.
 		f := newFixture(t, fixtureOptions{})
 		processors := lookup.UsableProcessors()
 		for tokens, maximum := range map[chan struct{}]int{

@@ -15,19 +15,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the proofs of many records in one response. A bundle is a proof against a checkpoint (the signed tree head)
-// of the transparency log. The first line of the response is the bundle of the registry's policy, with the checkpoint. Each
-// further line is a "part": the bundle of one record, without what the first line has already.
+// This file serves the proofs of many records in one response. A bundle is a proof against a checkpoint (the signed tree head) of
+// the transparency log. The first line of the response is the bundle of the registry's policy, with the checkpoint. Each further
+// line is a "part": one record's bundle, minus the data that is already in the first line.
 
-// typicalPartBytes is about the length of the part for a passport with one strand (a pointer to data in a vault).
+// typicalPartBytes is the approximate size of one response line, for a passport with one strand.
 const typicalPartBytes = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
 
-// bundles answers POST /v1/bundles.
+// bundles handles POST /v1/bundles.
 func (s proofHandlers) bundles(c *echo.Context) error { return s.serveBundles(c, lookup.AsNDJSON) }
 
-// bundlesAsJSON answers POST /v1/bundles.json.
+// bundlesAsJSON handles POST /v1/bundles.json.
 func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
 	return s.serveBundles(c, lookup.AsPlainJSON)
 }
@@ -102,7 +102,7 @@ func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) erro
 	return s.awaitProvable(ctx, size)
 }
 
-// parseBundleIDs reads the body. The error's kind is Invalid or TooLarge.
+// parseBundleIDs parses the identifiers in a request body. The error's kind is Invalid or TooLarge.
 func parseBundleIDs(body []byte) ([]registry.ID, error) {
 	texts, err := lookup.ParseIdentifiers(body)
 	if err != nil {
@@ -139,7 +139,7 @@ func (s proofHandlers) renderBundles(
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.PageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof has failed or needs more than PageStep entries, so the client has to ask for this record alone
+		case b == nil: // the proof failed or needs over PageStep entries, so the client must request it separately
 			line = []byte("{}")
 			read += lookup.PageStep
 		case b.Record == nil: // the policy
@@ -168,8 +168,8 @@ func (s proofHandlers) renderBundles(
 	return p.CheckIn(ctx)
 }
 
-// bundleListOf converts the answer of POST /v1/bundles into that of POST /v1/bundles.json. The first line is the proof of the
-// registry's policy, and each further line (a "part") the proof of one record.
+// bundleListOf converts a response of POST /v1/bundles into the format of POST /v1/bundles.json. In the input, the first line is
+// the proof of the registry's policy, and each further line is the proof of one record.
 func bundleListOf(lines []byte) []byte {
 	policy, parts, _ := bytes.Cut(lines, []byte("\n"))
 

@@ -19,8 +19,8 @@ import (
 // sealDependentFields matches the parts of a response that change with each seal of the log.
 var sealDependentFields = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size \d+|as of [0-9TZ:.-]+|,"finalAt":"[^"]*"`)
 
-// A bundle is a record with its proofs. In a batch, the first line holds what all bundles share, and each further
-// line the rest of one bundle.
+// A bundle is a record with its proofs. In a batch response, the first line holds the data that all bundles share. Each further
+// line holds the rest of one bundle.
 func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 
 			want := rogue.Must(proof.ParseBundle(b.home.get(wire.BundlePath(id, proof.Query{}, false)).body))
 			want.Log, want.Seal.Time = got.Log, got.Seal.Time
-			if !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
+			if !bytes.Equal(got.JSON(), want.JSON()) { // Log and Seal.Time may differ: an idle log adds seals
 				t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
 			}
 		}

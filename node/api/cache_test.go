@@ -15,16 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestProviderChangeInvalidatesCache changes the endpoint of a provider while other clients read a passport, so
-// that its answers are in the cache. As soon as the change is acknowledged, every form of the answer must
-// show it.
+// The test changes a provider's endpoint while other clients read a passport, which keeps its responses cached. As soon as the
+// change is acknowledged, every representation of the passport must show it.
 func TestProviderChangeInvalidatesCache(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v0.example/")
 
-		// Each form of the answer is a path and its request headers. The "?" only makes the key unique.
+		// Each representation is a path and its request headers. The "?" only makes the map key unique.
 		paths := map[string][]string{
 			wire.RecordPath(holder.id):                               nil,
 			wire.PathIdentifiers + string(holder.id):                 nil,
@@ -74,7 +73,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 	})
 }
 
-// A read with If-None-Match gets 304 while the answer is unchanged, and 200 with a new ETag once it has changed.
+// A read with If-None-Match gets 304 while the response is unchanged, and 200 with a new ETag once it has changed.
 func TestConditionalReads(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -97,7 +96,7 @@ func TestConditionalReads(t *testing.T) {
 			f.get(path, "If-None-Match", `"x"`).want(t, 200)
 		}
 
-		// Suspending the provider changes the passport's answer, which then withholds the endpoint.
+		// Suspending the provider changes the passport's response, which then withholds the endpoint.
 		tag := f.get(wire.RecordPath(holder.id)).Header.Get("Etag")
 		provider.accredit(registry.OrgSuspended)
 		if a := f.get(wire.RecordPath(holder.id), "If-None-Match", tag).want(t, 200); a.Header.Get("Etag") == tag {
@@ -106,8 +105,7 @@ func TestConditionalReads(t *testing.T) {
 	})
 }
 
-// TestCachedFinalAtExpires checks that an answer with finalAt is not given after that time, from the cache or
-// otherwise.
+// Once the time finalAt has passed, responses must omit it, even if they were cached before.
 func TestCachedFinalAtExpires(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -151,7 +149,7 @@ func TestNodeDropsOnlyIdleAnswers(t *testing.T) {
 		}
 
 		for range 3 {
-			time.Sleep(nodeCacheIdleTime / 2) // on the bubble's clock
+			time.Sleep(nodeCacheIdleTime / 2) // virtual time
 			f.get(wire.RecordPath(popular.id)).want(t, 200)
 		}
 
@@ -166,7 +164,7 @@ func TestNodeDropsOnlyIdleAnswers(t *testing.T) {
 	})
 }
 
-// cacheHits returns how many lookups were answered from the cache of rendered responses.
+// cacheHits returns how many lookups were served from the cache of rendered responses.
 func (f *fixture) cacheHits() float64 {
 	for _, family := range rogue.Must(f.Config().Metrics.Gather()) {
 		for _, m := range family.GetMetric() {
@@ -179,7 +177,7 @@ func (f *fixture) cacheHits() float64 {
 	return 0
 }
 
-// TestCacheIsUsed checks that an answer is kept after the second request, and that noCache renders it anew.
+// A response is cached after its second request, and noCache bypasses the cache.
 func TestCacheIsUsed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -199,7 +197,7 @@ func TestCacheIsUsed(t *testing.T) {
 		f.get(path).want(t, 200)
 		expectCounts(1, 0)
 		f.get(path).want(t, 200)
-		expectCounts(2, 0) // from here on, the answer is in the cache
+		expectCounts(2, 0) // from here on, the response is cached
 
 		// noCache bypasses the cache, so it counts as neither a miss nor a hit.
 		f.get(path+"?noCache=true").want(t, 200)
@@ -207,7 +205,7 @@ func TestCacheIsUsed(t *testing.T) {
 		f.get(path).want(t, 200)
 		expectCounts(2, 1)
 
-		// An update costs one miss. The new answer is then cached at once.
+		// An update costs one miss. The new response is then cached at once.
 		p.update(nil)
 		f.get(path).want(t, 200)
 		expectCounts(3, 1)

@@ -21,7 +21,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// decompressed returns the decompressed body of a.
 func (a answer) decompressed(t testing.TB) []byte {
 	t.Helper()
 	in := io.Reader(bytes.NewReader(a.body))
@@ -43,8 +42,8 @@ func (a answer) decompressed(t testing.TB) []byte {
 	return body
 }
 
-// newCompressibleFixture returns a registry with answers that are worth compressing: a passport with some
-// operations, and some organisations.
+// newCompressibleFixture returns a registry whose responses are long enough to compress. It has a passport with several
+// operations, and several organisations.
 func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party) {
 	f := newFixture(t, with)
 	holder, _ := f.passport()
@@ -68,9 +67,9 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 		}
 
 		known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
-		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // now they are known
+		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // so that all later posts get the same results
 
-		// A seal between two requests raises the applied index.
+		// A seal between two requests raises the applied index, so the comparison ignores the index.
 		index := regexp.MustCompile(`"index":\d+`)
 		for _, c := range []struct {
 			method, path, mediaType string
@@ -121,8 +120,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 	})
 }
 
-// TestCompressedTagsMatch checks that each coding of openapi.yaml has its own strong ETag, which the next
-// request can use.
+// Each content coding of openapi.yaml has its own strong ETag, which works in If-None-Match.
 func TestCompressedTagsMatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -142,8 +140,8 @@ func TestCompressedTagsMatch(t *testing.T) {
 	})
 }
 
-// TestShortAndCachedResponsesAreNotCompressed checks the answers that are never compressed: records and documents,
-// which the cache holds as they are sent, short answers, refusals and live events.
+// Some responses are never compressed: short responses, errors, live events, and records and DID documents, which are cached
+// exactly as they are sent.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -165,8 +163,6 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	})
 }
 
-// TestNoMemoryToCompress checks that an answer is sent uncompressed if the budget has no room for a
-// compressor.
 func TestNoMemoryToCompress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -178,7 +174,7 @@ func TestNoMemoryToCompress(t *testing.T) {
 	})
 }
 
-// A resolver relies on this over a slow line.
+// A resolver on a slow link depends on compressed bundles.
 func TestBundlesAreCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

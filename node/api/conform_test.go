@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file checks responses against openapi.yaml, called "the file" below. The fixture does that for every response.
+// This file checks responses against openapi.yaml. The fixture applies these checks to every response.
 
 // signedParts decodes a compact JWS or an SD-JWT into an array of header, payload and disclosures.
 func signedParts(text []byte) (any, error) {
@@ -53,7 +53,7 @@ func strictJSON(text []byte) (any, error) {
 	return jsonschema.UnmarshalJSON(bytes.NewReader(text))
 }
 
-// instances returns the values in a body that its schema describes. In a stream, each line has one.
+// instances returns the values in a body that must be validated against its schema. A stream has one value per line.
 func instances(mediaType string, body []byte) (list []any, err error) {
 	texts := [][]byte{body}
 	switch mediaType {
@@ -97,7 +97,7 @@ func textValue(text string, schema *jsonschema.Schema) any {
 	return text
 }
 
-// The headers that every answer may have according to the description, and the headers of HTTP itself.
+// The headers that openapi.yaml allows in every response, and HTTP's own transport headers.
 var (
 	commonHeaders = []string{
 		"Access-Control-Allow-Origin", "Access-Control-Expose-Headers", "X-Content-Type-Options", "X-Request-Id",
@@ -105,7 +105,7 @@ var (
 	transportHeaders = []string{"Connection", "Content-Encoding", "Content-Length", "Content-Type", "Date", "Transfer-Encoding"}
 )
 
-// find returns the operation in the file for a request, or nil if there is none.
+// find returns the operation in openapi.yaml that matches a request, or nil if there is none.
 func (c *contract) find(method, path string) *operation {
 	if method == http.MethodHead {
 		method = http.MethodGet
@@ -118,7 +118,7 @@ func (c *contract) find(method, path string) *operation {
 	return nil
 }
 
-// check compares an answer with the file: status, media type, headers and body.
+// check validates a response's status, media type, headers and body against openapi.yaml.
 func (c *contract) check(a answer) error {
 	op := c.find(a.Request.Method, a.Request.URL.EscapedPath())
 	if op == nil {
@@ -131,8 +131,8 @@ func (c *contract) check(a answer) error {
 	return errors.Join(r.checkHeaders(a.Header), op.checkCaching(a), r.checkBody(a))
 }
 
-// checkCaching checks what the file says about all answers: only an answer with an ETag may be kept, and an
-// error has the header Vary if the good answer has it.
+// checkCaching checks two rules of openapi.yaml for all responses: only a response with an ETag may be cached, and an error has a
+// Vary header if the successful response does.
 func (op *operation) checkCaching(a answer) (err error) {
 	tag := a.Header.Get("Etag")
 	cacheControl := a.Header.Get("Cache-Control")
@@ -146,7 +146,7 @@ func (op *operation) checkCaching(a answer) (err error) {
 	return err
 }
 
-// checkHeaders requires that the required headers are present, and that each header is documented and valid.
+// checkHeaders checks that the required headers are present, and that each header is documented and valid.
 func (r response) checkHeaders(got http.Header) (err error) {
 	for name, h := range r.headers {
 		if _, ok := got[name]; !ok && h.required {
@@ -189,8 +189,8 @@ func (r response) checkBody(a answer) error {
 	return err
 }
 
-// checkUnrouted compares an answer with the description if the file has no operation for the request. It must
-// be 404 or 405, except for OPTIONS, which browsers send before other requests.
+// checkUnrouted checks the response to a request that has no operation in openapi.yaml. The status must be 404 or 405, except for
+// OPTIONS, which browsers send as a CORS preflight.
 func (c *contract) checkUnrouted(a answer) error {
 	path := a.Request.URL.EscapedPath()
 	var methods []string
@@ -228,8 +228,8 @@ func (c *contract) checkUnrouted(a answer) error {
 	return c.problem.Validate(list[0])
 }
 
-// pathTemplate returns the path in the file that matches a request's path. A path of DID Resolution may lack the
-// DID.
+// pathTemplate returns the path template in openapi.yaml that matches a request's path. A DID Resolution path matches even
+// without a DID.
 func pathTemplate(path string) string {
 	switch {
 	case strings.HasPrefix(path+"/", wire.PathIdentifiers):

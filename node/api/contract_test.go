@@ -19,15 +19,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// contract is openapi.yaml in the form that the tests compare requests and answers with.
+// contract is the parsed openapi.yaml, against which the tests validate requests and responses.
 type contract struct {
 	file       specNode
 	operations []*operation
 	problem    *jsonschema.Schema
-	options    *jsonschema.Schema // of DID Resolution, all of them together
+	options    *jsonschema.Schema // the schema of all DID Resolution options
 }
 
-// operation describes one method of one path in the file.
+// operation describes one method of one path in openapi.yaml.
 type operation struct {
 	id, method, path string
 	parameters       []parameter
@@ -53,7 +53,7 @@ func (op *operation) parameter(in, name string) (p parameter, ok bool) {
 
 type response struct {
 	headers map[string]header
-	bodies  map[string]*jsonschema.Schema // by media type; empty if there is none
+	bodies  map[string]*jsonschema.Schema // by media type; empty if the response has no body
 }
 
 type header struct {
@@ -61,7 +61,7 @@ type header struct {
 	schema   *jsonschema.Schema
 }
 
-// specNode is a value in the file with the JSON pointer to it. Schemas are compiled by that pointer.
+// specNode is a value in openapi.yaml, with its JSON pointer. The schema compiler locates schemas by that pointer.
 type specNode struct {
 	file    any
 	pointer string
@@ -157,7 +157,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	return readContract(specNode{file: file, value: file}, compiler)
 })
 
-// readContract collects all operations of the file, and compiles their schemas.
+// readContract collects all operations of openapi.yaml, and compiles their schemas.
 func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, err error) {
 	compile := func(p specNode) *jsonschema.Schema {
 		schema, compileErr := compiler.Compile(contractURL + "#" + p.pointer)
@@ -224,5 +224,5 @@ func readOperation(item specNode, method string, compile func(specNode) *jsonsch
 	return op
 }
 
-// nodeOnlyHeaders are the headers that the file marks with x-dcann-node.
+// nodeOnlyHeaders are the headers that openapi.yaml tags with x-dcann-node.
 var nodeOnlyHeaders = []string{wire.HeaderIndex, wire.HeaderStaleness}

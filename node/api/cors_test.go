@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sharedCache stores the headers of one URL's response for all its clients, as RFC 9111 describes.
+// sharedCache simulates a shared HTTP cache (RFC 9111). It stores the response headers for one URL.
 type sharedCache struct {
 	node        *fixture
 	path        string
-	via         bool // it sends Via
+	via         bool // the cache adds a Via header
 	dropsOrigin bool
-	revalidates bool // otherwise it reuses the response at once, as for requests that it has collapsed
+	revalidates bool // if false, the cache reuses the stored response, as for collapsed requests
 	stored      http.Header
 }
 
@@ -41,7 +41,8 @@ func (c *sharedCache) get(origin string) http.Header {
 	return c.stored
 }
 
-// A lookup lists its exposed headers only if a browser may get the response. Another client may have filled the cache before.
+// A lookup response lists its CORS-exposed headers only if it may reach a browser. A browser must be able to read those headers
+// even if a different client filled the shared cache.
 func TestBrowserBehindSharedCacheReadsLookupHeaders(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

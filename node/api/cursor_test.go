@@ -19,26 +19,25 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// restoredTwice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
-// up to Raft index 20.
-// Each row says at which journal position and Raft index a timeline branched off.
+// restoredTwice holds the timelines of a registry that was restored twice from the same backup. The backup has 3 log entries, up
+// to Raft index 20. Each row gives the log position and the Raft index at which a timeline branched off.
 var restoredTwice = state.Timelines{
 	{Epoch: 100, Position: 0, Index: 2, Began: 2},
 	{Epoch: 200, Position: 3, Index: 20, Began: 23},
 	{Epoch: 300, Position: 3, Index: 20, Began: 24},
 }
 
-// A cursor has the form EPOCH.POSITION. Each restore begins a new timeline of the journal.
-// A cursor of an earlier timeline stays valid only if its position is in the part that the restore kept. A refusal
-// suggests the last position that both histories share. Cluster version 1 has no timelines yet.
+// A cursor has the form TIMELINE.POSITION. Each restore begins a new timeline. A cursor from an earlier timeline stays valid only
+// if the restore kept its position. Otherwise the error suggests the last position that both timelines share. Cluster version 1
+// has no timelines yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Timelines{{Epoch: 500, Position: 0, Index: 2}, {Epoch: 600, Position: 0, Index: 2}}
 	for name, c := range map[string]struct {
 		history   state.Timelines
 		after     string
-		accepted  string // the cursor after which events continue; empty: it is refused
-		suggested string // the cursor that a refusal suggests
+		accepted  string // the cursor after which events continue; empty if it is rejected
+		suggested string // the cursor that the error suggests
 		detail    string
 	}{
 		"the beginning":        {history: restoredTwice, after: "start", accepted: "start"},
@@ -83,7 +82,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			got, err := validateCursorIn(c.history, 7, after) // the journal has 7 entries
+			got, err := validateCursorIn(c.history, 7, after) // the log has 7 entries
 			p := wire.ProblemOf(err)
 			switch {
 			case c.accepted != "" && (err != nil || got.String() != c.accepted):
@@ -95,8 +94,8 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	}
 }
 
-// A min_index has the form EPOCH.INDEX. One of an earlier timeline is refused if the restore lost that index,
-// which is every index after 20. The table gives the value that the refusal suggests, or "" if it is accepted.
+// A min_index has the form TIMELINE.INDEX. A value from an earlier timeline is rejected if the restore lost its index, which is
+// true of every index after 20. The table maps each value to the one that the error suggests, or to "" if it is accepted.
 func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	for index, suggested := range map[string]string{
@@ -123,7 +122,7 @@ func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	}
 }
 
-// manualCluster is the Cluster of a node whose state is changed directly by a test.
+// manualCluster is a stub Cluster. The test applies entries directly to its state, without Raft.
 type manualCluster struct {
 	Cluster
 	st *state.Store
@@ -186,7 +185,7 @@ func (d manualCluster) installPolicy(t *testing.T) {
 	d.apply(t, p)
 }
 
-// create adds a new passport to the journal.
+// create adds a new passport to the log.
 func (d manualCluster) create(t *testing.T) {
 	t.Helper()
 	k := testkit.Key()
@@ -202,8 +201,8 @@ func (d manualCluster) create(t *testing.T) {
 	d.apply(t, p)
 }
 
-// If a new timeline begins while a stream is open, the stream continues only if the journal still holds
-// everything that it has told. A node that was recovered may have to take back entries that it has shown.
+// If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that it has sent. A
+// recovered node may have to discard entries that it has already served.
 func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
@@ -282,7 +281,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 		t.Errorf("after the new timeline the cursor is %s, want %d.3", e.Cursor, secondTimeline)
 	}
 
-	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
+	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the log keeps every entry that the stream "fresh" has read
 	event(fresh)
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Present().Epoch, 5) {

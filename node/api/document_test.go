@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// keysOf summarises the keys of a resolved document: the fragment of each, with its relationships or its time revoked.
+// keysOf summarises the keys of a resolved DID document. It lists each key's fragment, with its verification relationships or its
+// revocation time.
 func keysOf(t *testing.T, a answer) string {
 	t.Helper()
 	var result wire.Resolution

@@ -15,33 +15,33 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file renders the entries of the journal (the list of all accepted changes) as events. It renders them a page at a time,
-// and caches the pages for the streams in events.go. An eventQuery, always named want, says which page a stream needs next.
+// This file renders the entries of the registry's log as events. It renders them a page at a time, and caches the pages for the
+// streams in events.go. An eventQuery, always named want, describes the page that a stream needs next.
 //
-// Some entries are seals. A seal changes no record: it commits the root hash of all records to the transparency log. Seals are
-// skipped unless the client asks for them.
+// Some entries are seals. A seal changes no record: it commits the root hash of all records to the log. Seals are skipped unless
+// the client requests them.
 
 // eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
 	text  []byte
-	next  wire.Cursor   // where the next page begins: the last entry that was read, even if that was a skipped seal
-	count int           // of events
-	more  bool          // the page is full, so the journal may have more events
-	end   uint64        // the end of the journal when the page was rendered
-	took  time.Duration // to render the page
+	next  wire.Cursor   // the next page begins after this entry, which may be a skipped seal
+	count int           // the number of events
+	more  bool          // the page is full, so the log may have more events
+	end   uint64        // the end of the log when the page was rendered
+	took  time.Duration // how long rendering took
 }
 
 // eventPages is a cache of rendered pages. A thousand live streams need the same page at the same moment, and only the first
 // few render it. It is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
-	from  journalState // the state in which all of pages were rendered
+	from  journalState // the version in which all cached pages were rendered
 	pages map[eventKey]*eventPage
 }
 
-// journalState changes when existing entries would render differently, which invalidates the cache. erasure rises when a record
-// is erased, which may remove content from its events. epoch rises with a restore from a backup, and is part of each
-// event's cursor.
+// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. erasure rises
+// when a record is erased, which may remove content from its events. timelineNumber rises with a restore from a backup, and is
+// part of each event's cursor.
 type journalState struct{ erasure, epoch uint64 }
 
 func (a journalState) before(b journalState) bool {
@@ -58,11 +58,11 @@ func (want *eventQuery) key() eventKey { return eventKey{want.after, want.sse, w
 // hasLimit reports whether the client has limited the number of events.
 func (want *eventQuery) hasLimit() bool { return want.limit != math.MaxInt }
 
-// maxEventPages is how many pages are cached. Each has at most eventBytes, plus one event.
+// maxEventPages is the number of cached pages. Each page holds at most eventBytes, plus one event.
 const maxEventPages = 128
 
-// get returns the cached page for want, or nil. now is the current journalState, and end the end of the journal. A page that
-// is not full is valid only until the journal grows. A query with a limit never uses the cache.
+// get returns the cached page for want, or nil. now is the current renderVersion, and end is the end of the log. A page that is
+// not full is valid only until the log grows. A query with a limit never uses the cache.
 func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventPage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,7 +76,7 @@ func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventP
 	return nil
 }
 
-// put caches a page. from is the state that the journal had before the page was rendered.
+// put caches a page. from is the renderVersion from before the page was rendered.
 func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 	if want.hasLimit() {
 		return
@@ -103,8 +103,8 @@ func (s *eventHandlers) journalState() journalState {
 	return journalState{s.state.ErasureIndex(), s.state.Timelines().Present().Epoch}
 }
 
-// renderEvents renders the next page for want. The caller has acquired the semaphore renderTokens, and renderEvents releases
-// it. If the machine is overloaded, it first pauses in proportion to the time that the rendering took.
+// renderEvents renders the next page for want. The caller must have acquired the semaphore renderTokens, and renderEvents
+// releases it. If the machine is overloaded, renderEvents pauses before the release, in proportion to the rendering time.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.renderTokens
@@ -158,14 +158,14 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 				return nil
 			}
 			if len(*buf) >= eventBytes {
-				// Entries can have 11 KiB, so next time read only as many as have fitted into this page.
+				// An entry can be as large as 11 KiB, so next time read only as many entries as fitted into this page.
 				want.page = i + 1
 				page.more = true
 				return nil
 			}
 		}
 
-		want.page = min(2*want.page, maxJournalRead) // all entries have fitted, so read more at a time
+		want.page = min(2*want.page, maxJournalRead) // all entries fitted, so read more next time
 		if len(entries) < asked {
 			return nil
 		}
@@ -175,7 +175,8 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 	return nil
 }
 
-// appendEvent writes an entry (wire.Event): as a server-sent event if sse is true, else as a line of NDJSON.
+// appendEvent appends an entry in the format of wire.Event: as a server-sent event if sse is true, and otherwise as a line of
+// NDJSON.
 func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	kind := e.Type.String()
 	if kind == "" {
@@ -198,7 +199,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = lookup.AppendMember(dst, "type", kind)
 	dst = lookup.AppendTime(dst, "time", e.Time)
 
-	// The same two fields of an entry have other names in a seal: the root hash, and the epoch.
+	// In a seal, Subject holds the root hash and Seq holds the timeline number, so their JSON members have other names.
 	subject := "subject"
 	seq := "seq"
 	if e.Type == registry.EntrySeal {

@@ -7,30 +7,30 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A rendered page of events is served from the cache only for the same query, and while the journal would still
-// give the same page.
+// A rendered page of events is served from the cache only for the same query, and only while rendering it again would produce the
+// same page.
 func TestEventPageCache(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
-	journal := journalState{erasure: 5, epoch: 1}
+	version := journalState{erasure: 5, epoch: 1}
 
-	// The journal has 10 entries; its length is the second argument of get. lastPage reaches its end, and fullPage stops
-	// before that because it is full.
+	// The log has 10 entries; its length is the second argument of get. lastPage reaches the end of the log, and fullPage stops
+	// earlier because it is full.
 	lastQuery := eventQuery{after: wire.CursorAt(1, 7), limit: math.MaxInt}
 	fullQuery := eventQuery{after: wire.CursorAt(1, 3), limit: math.MaxInt}
 	lastPage := &eventPage{end: 10}
 	fullPage := &eventPage{more: true, end: 10}
-	pages.put(journal, &lastQuery, lastPage)
-	pages.put(journal, &fullQuery, fullPage)
-	if pages.get(journal, 10, &lastQuery) != lastPage || pages.get(journal, 10, &fullQuery) != fullPage {
+	pages.put(version, &lastQuery, lastPage)
+	pages.put(version, &fullQuery, fullPage)
+	if pages.get(version, 10, &lastQuery) != lastPage || pages.get(version, 10, &fullQuery) != fullPage {
 		t.Error("get does not return the pages that were just put")
 	}
 
-	// An eleventh entry outdates only the last page.
-	if pages.get(journal, 11, &lastQuery) != nil {
+	// An eleventh entry invalidates only the last page.
+	if pages.get(version, 11, &lastQuery) != nil {
 		t.Error("the last page is served from the cache although the journal has grown")
 	}
-	if pages.get(journal, 11, &fullQuery) != fullPage {
+	if pages.get(version, 11, &fullQuery) != fullPage {
 		t.Error("a full page is lost when the journal grows")
 	}
 
@@ -41,7 +41,7 @@ func TestEventPageCache(t *testing.T) {
 		"seals":              {after: lastQuery.after, limit: math.MaxInt, seals: true},
 		"a limit":            {after: lastQuery.after, limit: 1},
 	} {
-		if pages.get(journal, 10, &other) != nil {
+		if pages.get(version, 10, &other) != nil {
 			t.Errorf("a query with %s hits the cache, want a miss", name)
 		}
 	}
@@ -58,7 +58,7 @@ func TestEventPageCache(t *testing.T) {
 	// A page rendered before an erasure must not replace one rendered after it.
 	erased := journalState{erasure: 6, epoch: 1}
 	pages.put(erased, &fullQuery, lastPage)
-	pages.put(journal, &fullQuery, fullPage) // by a stream that was slow
+	pages.put(version, &fullQuery, fullPage) // a slow stream stores its page late
 	if pages.get(erased, 10, &fullQuery) != lastPage {
 		t.Error("a page from before an erasure replaces a newer one")
 	}

@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxEventSteps limits the work for one page of events. A step ends after eventBytes of text or maxPageEntries entries.
+// maxEventSteps limits the work for one page of /v1/events.json. Each step renders up to eventBytes of text or maxPageEntries
+// entries.
 const maxEventSteps = 16
 
-// eventsAsJSON answers GET /v1/events.json with one page of the journal, the list of all accepted changes. It never waits for
-// new events.
+// eventsAsJSON handles GET /v1/events.json, which returns one page of events. It never waits for new events.
 func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 	r := c.Request()
 	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamSeals)
@@ -41,7 +41,7 @@ func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.Page) error { return s.renderEventList(ctx, p, want) })
 }
 
-// renderEventList writes the events after want.after, and the member next unless it has reached the journal's end.
+// renderEventList writes the events after want.after. It adds the JSON member "next" unless it has reached the end of the log.
 func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, want eventQuery) error {
 	const opening = `{"events":[`
 	p.Body = append(p.Body, opening...)

@@ -111,8 +111,8 @@ func (w *eventReader) event() wire.Event {
 	return e
 }
 
-// The events list every change in order. Those of an organisation carry its identifier and the signed text, while those
-// of a passport reveal only a hashed subject.
+// The events list every change in order. An organisation's events carry its identifier and the signed object. A passport's events
+// reveal only a hashed subject.
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -164,7 +164,7 @@ func TestEvents(t *testing.T) {
 			t.Error("events name a passport, or disclose a strand")
 		}
 
-		// The events can also be read in pages, each after the last cursor of the page before.
+		// The events can also be read in pages, each starting after the previous page's last cursor.
 		var paged []wire.Event
 		after := wire.Cursor{}
 		for {
@@ -188,8 +188,8 @@ func TestEvents(t *testing.T) {
 	})
 }
 
-// TestEventsBeyondTheEnd checks cursors after the end of this node's journal. The node waits for a position
-// that it has yet to reach. A position that no node has reached belongs to another history, and is refused.
+// A cursor may be past the end of this node's log. If the node is merely lagging, it catches up and accepts the cursor. If no
+// node has reached that position, the cursor is from another history, and is rejected.
 func TestEventsBeyondTheEnd(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -207,7 +207,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 		}
 
 		cl.read = registry.Errorf(registry.Unavailable, "no leader")
-		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
+		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // without a leader, the node cannot validate the cursor
 
 		cl.read = nil
 		var ops []*registry.Operation
@@ -215,7 +215,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 			ops = append(ops, f.newPassport())
 		}
 
-		cl.onReadIndex = func() { // this node lags; the read index makes it catch up
+		cl.onReadIndex = func() { // simulates a lagging node that catches up during ReadIndex
 			for i := 0; f.store.NextPosition() < beyond.Next; i++ {
 				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
 					t.Error(err)
@@ -265,7 +265,7 @@ func TestEventsLive(t *testing.T) {
 		s.cancel()
 		<-s.ended
 
-		// A browser that lost its connection sends the first URL again, and the last position that it saw.
+		// A browser that lost its connection requests the original URL again, with the last cursor that it saw in Last-Event-ID.
 		second := holder.update(nil)
 		third := holder.update(nil)
 		s = f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/event-stream", "Last-Event-ID", wire.CursorAt(present, second.Position).String())
@@ -288,8 +288,8 @@ func TestEventsLive(t *testing.T) {
 	})
 }
 
-// TestEventStreamEndsWhenNodeLosesLeader checks that a node without contact to its leader sends no heartbeats. A
-// heartbeat says that nothing has happened, which this node cannot know.
+// A node that has lost contact with its leader must end its streams instead of sending heartbeats. A heartbeat implies that there
+// are no new events, which that node cannot know.
 func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -318,8 +318,7 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	})
 }
 
-// TestEventStreamEndsAfterMaxLifetime checks that a stream ends after its longest life. A client connects again and
-// misses nothing.
+// A stream ends after Config.StreamLife. The client reconnects, and misses no event.
 func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -413,8 +412,8 @@ func (w lineCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestIdleStreamsHoldNoBuffers checks that a stream which waits for events keeps neither its last page, here
-// about 30 KiB, nor a buffer. The test is not parallel, because it measures the memory of the process.
+// A stream that is waiting for events must retain neither its last page, here about 30 KiB, nor a buffer. The test is not
+// parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = time.Hour }})
@@ -422,7 +421,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		eventCount := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
 		heap := func() int {
 			runtime.GC()
-			runtime.GC() // a sync.Pool gives its memory back at the second time
+			runtime.GC() // a sync.Pool frees its items in the second collection
 			var m runtime.MemStats
 			runtime.ReadMemStats(&m)
 			return int(m.HeapAlloc)
@@ -438,9 +437,9 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		})
 
 		for range streams {
-			// With a limit, each stream has a page of its own (eventPages.get).
+			// A limit bypasses the page cache, so each stream renders its own page (see eventPages.get).
 			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
-			r.RemoteAddr = "127.0.0.1:1" // a program on this machine may take all streams
+			r.RemoteAddr = "127.0.0.1:1" // loopback is exempt from the per-address limit
 			running.Go(func() { f.Handler().ServeHTTP(lineCounter{http.Header{}, &lines}, r) })
 		}
 
@@ -455,9 +454,8 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	})
 }
 
-// TestCloseEndsLaggingEventStream checks that Close also ends the stream of a reader that has so much to read
-// that the server never waits. A reader without follow must not get an orderly end, which would say that this
-// was all.
+// Close must also end a stream that is so far behind that it never waits for new events. A client without follow must get a read
+// error, because a clean end would imply that it has received all events.
 func TestCloseEndsLaggingEventStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -487,8 +485,8 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 	})
 }
 
-// TestStalledBatchReaderIsDisconnected checks that a reader that stops reading is cut off, however much is left to
-// read, and that the goroutines of a batch then end.
+// The server must disconnect a client that stops reading a batch response, however much is left to send. The batch's goroutines
+// must then end.
 func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 )
 
 // This file keeps browsers connected during an outage. An EventSource (HTML standard, section 9.2) reconnects when its stream
-// ends, but gives up for good after a status other than 200, or another media type. So instead of 429 or 503, a node sends it
-// an empty stream whose field retry says when to reconnect.
+// ends, but gives up permanently after a status other than 200, or an unexpected media type. So instead of 429 or 503, a node
+// sends an empty stream whose retry field says when to reconnect.
 
 // reconnectDelay returns how long an EventSource should wait before it reconnects. It has jitter, so that the clients of a
 // stopped node do not all return at once.
@@ -22,8 +22,9 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 	return fmt.Appendf(dst, "retry: %d\n", after.Milliseconds())
 }
 
-// ComeAgain returns a body of type text/event-stream to send instead of problem, which makes an EventSource reconnect later.
-// A comment in the body has the problem's detail. It returns nil if r is not from an EventSource, or if problem is permanent.
+// EventSourceRetryBody returns a text/event-stream body that makes an EventSource reconnect later. The caller sends it instead of
+// problem, whose detail appears as a comment in the body. It returns nil if r is not from an EventSource, or if problem is
+// permanent.
 func ComeAgain(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
 	if !temporary || r.URL.Path != wire.PathEvents || !lookup.AcceptsEvents(r.Header["Accept"]) {

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
+// This file implements the read barrier, which delays or rejects a read until this node's state is as fresh as the client
+// requires.
 
 // ReadBarrier waits until this node's state satisfies f, and returns the freshness headers. Call it before the lookup.
 // Each wait, for min_index and for the leader, takes at most wire.MaxWait.
@@ -37,10 +38,10 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.Freshness) (looku
 	return s.AsOf(), nil
 }
 
-// bounded returns the freshness headers for a bounded read, or refuses the read.
+// bounded returns the freshness headers for a bounded read, or rejects the read.
 //
-// cluster.Bounded has checked the data's age already. But the clock may jump, or the process may be paused, before the age is
-// read again for the header. So the second reading is checked too, and the header never shows an age above the bound.
+// The cluster checks the data's age first. But the clock may jump, or the process may be paused, before the age is read again for
+// the header. That second reading is therefore checked too, so that the header never shows an age above the bound.
 func (s *localState) bounded() (lookup.AsOf, error) {
 	if err := s.cluster.Bounded(); err != nil {
 		return lookup.AsOf{}, err
@@ -97,7 +98,8 @@ func (s *localState) waitIndex(ctx context.Context, f lookup.Freshness) error {
 	return check() // a restore during the wait may have put another entry at that index
 }
 
-// waitError turns the timeout of a wait into an error of kind Unavailable. It keeps an error that has a kind already.
+// waitError converts the timeout of a wait into an error of kind Unavailable. An error that already has a kind is returned
+// unchanged.
 func waitError(err error, what string) error {
 	if registry.KindOf(err) != registry.Internal {
 		return err

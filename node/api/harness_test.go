@@ -33,8 +33,8 @@ import (
 
 const country = registry.Country("zz")
 
-// fixture is a registry with one real node. It has its state and Raft in its own directory, and is served on
-// the network in memory. Its test runs in testkit.Virtual, so that no time-out depends on the machine.
+// fixture is a registry with one real node, which keeps its state and Raft log in a temporary directory, and serves on the
+// in-memory network. Tests use it inside testkit.Virtual, so that no timeout depends on the machine's speed.
 type fixture struct {
 	testing.TB
 	*Server
@@ -46,13 +46,13 @@ type fixture struct {
 	log           *syncBuffer
 }
 
-// fixtureOptions changes the parts of a fixture.
+// fixtureOptions customises a fixture. All fields are optional.
 type fixtureOptions struct {
 	api    func(*Config)
 	policy func(*registry.Policy)
 	raft   func(Cluster) Cluster
 	server func(*http.Server)
-	signer jws.Signer // of checkpoints; nil: nothing is published
+	signer jws.Signer // signs checkpoints; if nil, nothing is published
 	zone   state.Zone
 }
 
@@ -75,7 +75,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	if err != nil {
 		t.Fatal(errors.Join(err, store.Close()))
 	}
-	t.Cleanup(func() { // after the server was shut down, because its requests read from the state
+	t.Cleanup(func() { // runs after the server's shutdown, because requests read the state
 		if err := errors.Join(cl.Close(), store.Close()); err != nil {
 			t.Errorf("close: %v", err)
 		}
@@ -112,15 +112,15 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	return f
 }
 
-// steadyClocks are the clocks of a machine whose wall clock is never set. In a bubble, clock.Machine would show a
-// wall clock that runs ahead of the time since boot.
+// steadyClocks simulates a machine whose wall clock is never adjusted. In virtual time, clock.Machine would report a wall clock
+// that runs ahead of the time since boot.
 type steadyClocks struct{}
 
 func (steadyClocks) Now() time.Time           { return time.Now() }
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 func (steadyClocks) Boot() string             { return "boot" }
 
-// installPolicy gives the registry a first policy with wide quotas.
+// installPolicy gives the registry a first policy with generous quotas.
 func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
@@ -155,7 +155,7 @@ func (f *fixture) installPolicy(change func(*registry.Policy)) {
 // serve starts the HTTP server and makes a client for it. Only benchmarks use real sockets.
 func (f *fixture) serve(change func(*http.Server)) {
 	l, transport := memnet.Listen(), memnet.Transport()
-	if _, isBenchmark := f.TB.(*testing.B); isBenchmark { // the cost of sockets counts
+	if _, isBenchmark := f.TB.(*testing.B); isBenchmark { // benchmarks must include the cost of sockets
 		l.Close()
 		l = rogue.Must(net.Listen("tcp", "127.0.0.1:0"))
 		transport = new(http.Transport)
@@ -189,13 +189,13 @@ func (f *fixture) serve(change func(*http.Server)) {
 	})
 }
 
-// answer is a response that was read to its end.
+// answer is an HTTP response with its complete body.
 type answer struct {
 	*http.Response
 	body []byte
 }
 
-// do sends a request and returns the answer. header alternates names and values.
+// do sends a request, checks the response against openapi.yaml, and returns it. header alternates names and values.
 func (f *fixture) do(method, path string, body []byte, header ...string) answer {
 	f.Helper()
 	a, err := f.exchange(method, path, body, headerOf(header))
@@ -215,7 +215,7 @@ func headerOf(pairs []string) http.Header {
 	return h
 }
 
-// exchange sends a request and reads the answer to its end.
+// exchange sends a request, and reads the whole response.
 func (f *fixture) exchange(method, path string, body []byte, header http.Header) (answer, error) {
 	var r io.Reader
 	if body != nil {
@@ -247,7 +247,7 @@ func (f *fixture) post(path, contentType string, body []byte, header ...string) 
 	return f.do(http.MethodPost, path, body, append(header, "Content-Type", contentType)...)
 }
 
-// want checks the status and returns the answer.
+// want checks the response's status, and returns the response.
 func (a answer) want(t testing.TB, status int) answer {
 	t.Helper()
 	if a.StatusCode != status {
@@ -270,7 +270,7 @@ func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 	return p
 }
 
-// decode reads a body of the server. It refuses members that the contract does not know.
+// decode unmarshals a response body into v. It fails the test on unknown members.
 func decode(t testing.TB, body []byte, v any) {
 	t.Helper()
 	if err := json.Unmarshal(body, v, json.RejectUnknownMembers(true)); err != nil {
@@ -278,11 +278,11 @@ func decode(t testing.TB, body []byte, v any) {
 	}
 }
 
-// party is a wallet or an organisation. It signs operations, and remembers its head.
+// party is a passport's holder or an organisation. It signs operations, and tracks the head of its record.
 type party struct {
 	f        *fixture
 	rotation []jws.PrivateKey
-	signer   jws.PrivateKey // the listed key: for grants of a passport, for signatures of an organisation
+	signer   jws.PrivateKey // a passport's grant key, or an organisation's signing key
 	record   registry.Record
 	id       registry.ID
 	head     registry.OpID
@@ -436,7 +436,7 @@ func (f *fixture) passportWithProvider(endpoints ...string) (holder, provider *p
 	return holder, provider, disclosures[0]
 }
 
-// syncBuffer collects the log.
+// syncBuffer collects the server log. It is safe for concurrent use.
 type syncBuffer struct {
 	mu  sync.Mutex
 	buf strings.Builder

@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recordHandlers serve the reads that only a registry node offers, and a resolver does not: the history of a record, the list
-// of organisations, and a holder's read of her own non-public data.
+// recordHandlers serve the reads that a registry node offers and a resolver does not: a record's history, the list of
+// organisations, and a holder's private data.
 type recordHandlers struct{ *localState }
 
-// history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
-// includes operations that a key recovery has undone.
+// history handles GET /v1/records/{did}/operations. It returns all accepted operations, oldest first, including those that a key
+// recovery has undone.
 func (s recordHandlers) history(c *echo.Context) error {
 	r := c.Request()
 	id, err := lookup.IDParam(c)
@@ -56,7 +56,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 }
 
 // renderHistory writes wire.History: the operations whose sequence number is above *after, or all if after is nil. It reads
-// them in steps of p.next() operations, until the page is full.
+// p.NextStep() operations at a time, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true

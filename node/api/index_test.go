@@ -34,7 +34,7 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 		for _, c := range []struct {
 			voters lookup.Voters
 			banner string
-			advice string // the manual's page
+			advice string // the manual page that the home page refers to
 		}{
 			{lookup.Voters{Total: 3}, "", ""},
 			{lookup.Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached.", "docs/runbook.md"},

@@ -21,7 +21,7 @@ import (
 
 func jwksPath(id registry.ID) string { return wire.RecordPath(id) + wire.SuffixJWKS }
 
-// wantKeys reads a JWK Set with another library, and expects these keys of owner in it.
+// wantKeys parses a JWK Set with an independent library, and checks that it has exactly these keys of owner.
 func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	t.Helper()
 	var set jose.JSONWebKeySet
@@ -43,21 +43,21 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	}
 }
 
-// A record's JWK Set has the grant keys of a passport or the sign keys of an organisation, unless they are retired. That
-// of a deactivated record is empty. A node and a resolver must agree.
+// A JWK Set has a passport's grant keys or an organisation's signing keys, except for retired ones. A deactivated record's set is
+// empty. A node and a resolver must agree.
 func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		expect := func(p *party, keys ...registry.Key) {
 			t.Helper()
-			for range 3 { // the last answer is from the cache
+			for range 3 { // the last response comes from the cache
 				wantKeys(t, b.home.get(jwksPath(p.id)), p.id, keys...)
 			}
 			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
 
-		// retire marks the key at index as retired since ago seconds.
+		// retire retires the key at index, backdated by ago seconds.
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
 		}
@@ -81,7 +81,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, next) })
 		expect(vault, vault.record.Keys...)
 
-		retire(vault, 0, 60) // a theft
+		retire(vault, 0, 60) // a backdated retirement declares the key stolen
 		expect(vault, next)
 		vault.deactivate()
 		expect(vault)
@@ -93,7 +93,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	})
 }
 
-// A request for the JWK Set gets the same status, header names and caching as that for the record, also if it fails.
+// A request for the JWK Set gets the same status, header names and Cache-Control as a request for the record, even on errors.
 func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

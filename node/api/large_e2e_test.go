@@ -20,8 +20,8 @@ func TestManyRandomRequests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
-// TestOrganisationScanIsBoundedPerPage checks that a page which finds nothing ends after maxExamined organisations,
-// and says where to go on.
+// A search that finds no match must end its page after examining maxExamined organisations, and return a cursor for the next
+// page.
 func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 			}
 		}
 
-		// All organisations are attestors, so none matches. There is one more of them than a page examines.
+		// All organisations are attestors, so none matches. There are maxExamined+1 of them, so the search takes two pages.
 		q := wire.OrganisationQuery{Role: registry.RoleRecipient}
 		for pages := 1; ; pages++ {
 			var page wire.OrganisationPage

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// createFrom creates a passport from an address, and reports whether the limit has allowed it. It sends the operation twice,
-// since a repetition must not count.
+// createFrom creates a passport from an address, and reports whether the limit allowed it. It sends the operation twice, because
+// a duplicate must not count towards the limit.
 func (f *fixture) createFrom(address string) bool {
 	key := testkit.Key()
 	p := &party{f: f, rotation: []jws.PrivateKey{key}}

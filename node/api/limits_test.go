@@ -21,8 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestUntrustedProxyIsLoggedOnce checks that all clients of a proxy count as one address until
-// trusted-proxies names the proxy. The log says so once.
+// All clients behind a proxy count as one address unless trusted-proxies lists the proxy. The server log warns of this once.
 func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -93,8 +92,8 @@ func TestRequestLimit(t *testing.T) {
 	})
 }
 
-// TestScrapesAreLimited checks the limit on reading the metrics. It does not depend on the other requests of
-// the address, so monitoring keeps working.
+// Requests for the metrics have their own rate limit, separate from the address's other requests, so that monitoring keeps
+// working.
 func TestScrapesAreLimited(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -113,8 +112,8 @@ func TestScrapesAreLimited(t *testing.T) {
 	})
 }
 
-// TestCreationLimit checks that 429 comes last. A creation that is known, or refused for another reason, gets
-// its usual answer. Only records that were created count.
+// The creation limit is checked last. A creation that is a duplicate, or invalid for another reason, gets its usual response
+// instead of 429. Only successful creations count towards the limit.
 func TestCreationLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -146,17 +145,17 @@ func TestCreationLimit(t *testing.T) {
 			send(draft(backdate)).problem(t, registry.Invalid)
 		}
 
-		// So a second creation succeeds, and only the third is refused.
+		// A second creation therefore succeeds, and only the third is rejected.
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
 		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || p.Cause != "creation-limit" {
 			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
 
-		// Over the limit, all other requests get their usual answers.
+		// Once the limit is reached, everything but a valid new creation still gets its usual response.
 		send(knownCreate).want(t, 200)
 		send(draft(backdate)).problem(t, registry.Invalid)
-		first.update(nil) // only creations count
+		first.update(nil) // updates are not limited
 		batch := fmt.Appendf(nil, "%q\n%q\n", knownCreate, draft(nil))
 		got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body)
 		if got[0].Status != 200 ||
@@ -166,9 +165,8 @@ func TestCreationLimit(t *testing.T) {
 	})
 }
 
-// TestOverCreationLimitBorderlineDateGetsQuotaError checks creations from an address over its limit whose date is nearly
-// right. A node whose clock differs slightly from the leader's must not refuse them for their date, because
-// the leader might not.
+// An address over its limit sends creations whose iat is just outside the allowed range. The node must respond with Quota, not
+// Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
 func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -183,7 +181,8 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 
 		f.passport() // uses up the limit
 
-		// skew is how wrong the policy allows a date to be. maxClockSkew is the margin for the nodes' own clocks.
+		// skew is the error that the policy allows in iat. maxClockSkew is the extra margin for differences between the nodes'
+		// clocks.
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {
 			what   string
@@ -213,7 +212,7 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 	})
 }
 
-// countingCluster counts how often the leader is asked.
+// countingCluster counts the calls of Submit.
 type countingCluster struct {
 	Cluster
 	asked atomic.Int64

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// foundingCluster is the cluster of a node whose registry has no policy yet.
+// bootstrappingCluster is the Cluster of a node whose registry has no policy yet.
 type foundingCluster struct {
 	manualCluster
 	ready, space error
@@ -24,8 +24,7 @@ type foundingCluster struct {
 func (f foundingCluster) Ready() error { return f.ready }
 func (f foundingCluster) Space() error { return f.space }
 
-// TestNodeWithoutPolicyNamesTheCause checks that a node without a policy says what it waits for, and does not tell
-// clients to ask the operator.
+// A node without a policy must report what it is waiting for, and must not tell clients to ask the operator.
 func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
@@ -62,8 +61,8 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 	}
 }
 
-// TestWrongCursorsAreNamed checks that a refusal names the header or parameter that was wrong, and does not
-// recommend a value that would be refused, too.
+// The error for a bad cursor must name the offending header or parameter, and must not suggest a value that would also be
+// rejected.
 func TestWrongCursorsAreNamed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -87,9 +86,8 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 	})
 }
 
-// TestEventSourceGetsRetryInsteadOf503 checks that an EventSource gets a stream that ends at once instead of a temporary
-// refusal.
-// A browser does not reconnect after an error status, but does after a stream has ended.
+// Instead of a temporary error, an EventSource gets a stream that ends at once. A browser does not reconnect after an error
+// status, but does after a stream has ended.
 func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// normalize gives the signature in the body of a write its low form: see jws.Normalize. It changes the bytes, and not the
-// parsed object, because a follower forwards the bytes to the leader.
+// normalize converts the signature in a write's body to its low-S form: see jws.Normalize. It works on the bytes rather than on
+// the parsed object, because a follower forwards the bytes to the leader.
 //
-// The body is a signed text, or JSON with a statement and a proof bundle. The bundle stays as it is, since its hashes cover
-// the signatures in it. So does a malformed body, for which the parser has the better message.
+// The body is either a signed object, or JSON with a statement and a proof bundle. The bundle is left unchanged, since its hashes
+// cover the signatures in it. A malformed body is also left unchanged, so that the parser reports the error.
 func normalize(body []byte) []byte {
 	if jsontext.Value(body).Kind() != '{' {
 		return jws.Normalize(body)
@@ -33,7 +33,7 @@ func normalize(body []byte) []byte {
 // findMember returns the value of a JSON object's member, and the offset at which that value ends. The value is nil if the
 // object lacks the member, or is malformed before it.
 func findMember(object []byte, name string) (value jsontext.Value, end int) {
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // copies nothing, keeps no names
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // avoids copying, and tracking names
 	if _, err := decoder.ReadToken(); err != nil {
 		return nil, 0
 	}

@@ -27,7 +27,8 @@ func TestHighSIsAcceptedAndStoredLow(t *testing.T) {
 		})
 		vault.rotation[0] = rotation
 
-		// An operation, alone and in a batch. Its low form is a repetition.
+		// Send an operation with a high-S signature, alone and in a batch. The same operation with a low-S signature is then a
+		// duplicate.
 		alone := vault.sign(nil)
 		f.post(wire.PathOperations, wire.TypeOperation, []byte(testkit.HighS(alone.Message())+"~")).want(t, http.StatusCreated)
 		f.post(wire.PathOperations, wire.TypeOperation, alone.Bytes()).want(t, http.StatusOK)
@@ -44,7 +45,7 @@ func TestHighSIsAcceptedAndStoredLow(t *testing.T) {
 			}
 		}
 
-		// A statement, and a private read.
+		// A statement and a private read also accept high-S signatures.
 		now := time.Now().Unix()
 		alice, strands := f.passport(vault)
 		content := registry.AcceptanceContent{Iss: vault.id, Sub: alice.id, Strand: strands[0].Digest, Accepted: new(true), Iat: now}

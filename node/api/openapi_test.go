@@ -24,7 +24,7 @@ func mustLoadContract(t testing.TB) *contract {
 	return c
 }
 
-// conforms compares an answer with openapi.yaml. The harness calls it for every answer of every test.
+// conforms validates a response against openapi.yaml. The fixture calls it for every response in every test.
 func (a answer) conforms(t testing.TB) {
 	t.Helper()
 	if err := mustLoadContract(t).check(a); err != nil {
@@ -33,7 +33,7 @@ func (a answer) conforms(t testing.TB) {
 	}
 }
 
-// TestOpenAPIHasEveryRoute checks that openapi.yaml has exactly the routes that are registered.
+// openapi.yaml must describe exactly the routes that are registered.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -64,7 +64,8 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	})
 }
 
-// The published file allows new members, so that clients keep working. These tests must not.
+// The published openapi.yaml allows unknown JSON members, so that clients keep working when members are added. The tests'
+// validation must reject them.
 func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -85,7 +86,6 @@ func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	})
 }
 
-// TestOpenAPILimits checks that the numbers in the file equal the constants in the code.
 func TestOpenAPILimits(t *testing.T) {
 	t.Parallel()
 	file := mustLoadContract(t).file
@@ -136,8 +136,8 @@ func TestOpenAPILimits(t *testing.T) {
 		}
 	}
 
-	// The file says in words what a schema cannot express. The expected words are made from the constants
-	// here.
+	// The descriptions in openapi.yaml state limits that a schema cannot express. The expected phrases are built from the
+	// constants.
 	minutes := func(d time.Duration) string { return fmt.Sprintf("%d minutes", int(d.Minutes())) }
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%d seconds", int(d.Seconds())) }
 	for _, c := range []struct {
@@ -192,7 +192,6 @@ func TestOpenAPILimits(t *testing.T) {
 	}
 }
 
-// TestWellKnown checks the description of the registry, the health checks and the metrics.
 func TestWellKnown(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 )
 
 // This file serves the writes. It reads a signed object from the request, verifies it, and submits it to the cluster. The object
-// is an operation, with which an owner changes her own record, or a statement about another's record.
+// is either an operation, which changes the signer's own record, or a statement about somebody else's record.
 
 // writeHandlers parse signed objects, and submit them to the cluster.
 type writeHandlers struct {
@@ -47,9 +47,9 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		}
 
 		// A statement that depends on another country's registry comes with a bundle: a proof from that registry's log.
-		// withBundle has the three paths where that can happen:
-		//   - The arrival and the departure of a passport that moves between countries always have a bundle. These two
-		//     paths have no media type of their own, so how.Type is empty.
+		// withBundle lists the three paths where that can happen:
+		//   - The arrival and the departure of a passport that moves between countries always have a bundle. These two paths have
+		//     no media type of their own, so how.Type is empty.
 		//   - An acceptance (a provider's confirmation that it stores a person's data) has a bundle only if it is sent as JSON.
 		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
 		submit := s.submitSigned
@@ -102,7 +102,7 @@ func (s *writeHandlers) parseAndSubmit(r *http.Request, command state.CommandTyp
 	return s.submit(r, object)
 }
 
-// withBundle maps the paths that accept a statement with the proof bundle of another country to their commands.
+// withBundle maps each path that accepts a statement with another country's proof bundle to its state machine command.
 var withBundle = map[string]state.CommandType{
 	wire.PathAcceptances: state.ForeignAcceptanceCommand, wire.PathArrivals: state.ArrivalCommand,
 	wire.PathDepartures: state.DepartureCommand,
@@ -132,8 +132,8 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse parses a signed object and verifies its signature, on at most one goroutine for each processor. A bad signature is
-// only recorded here. Cluster.Submit refuses it later, because other errors take precedence.
+// parse parses a signed object and verifies its signature, with at most one goroutine per CPU. It only records a bad signature.
+// Cluster.Submit rejects the object later, because other errors take precedence.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()
@@ -145,8 +145,8 @@ func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.S
 	return state.Parse(command, normalize(raw))
 }
 
-// submit submits an object to the cluster, and enforces the limit on creations per address. A creation
-// that fails, or that repeats an earlier one, is not counted.
+// submit submits an object to the cluster, and enforces the per-address limit on creating records. A creation that fails, or that
+// repeats an earlier one, does not count towards the limit.
 func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.Result, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), wire.MaxWait)
 	defer cancel()
@@ -166,20 +166,20 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	return result, err
 }
 
-// overLimit answers an operation that creates a record, from an address that has used up its limit on creations.
+// overLimit returns the result for an operation that creates a record, from an address that has reached its creation limit.
 //
-// The answer is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
+// The result is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
 // earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
 //
-// Submitting the operation to find out would create the record. So this node predicts the leader's verdict from its own state.
-// It first catches up with the leader, because a lagging node could refuse the operation wrongly.
+// Submitting the operation to find out would create the record. This node therefore predicts the leader's result from its own
+// state. It first catches up with the leader, because a lagging node could wrongly reject the operation.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
-	// The verdict also depends on the leader's clock, because the operation's time of signing (iat) must be close to it.
-	// passes reports whether a leader with the given clock would accept the operation.
+	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to it. passes
+	// reports whether a leader with the given clock would accept the operation.
 	passes := func(clock registry.Millis) bool {
 		_, _, err := s.state.Check(op, clock)
 		return err == nil
@@ -189,13 +189,13 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	_, earlier, err := s.state.Check(op, now)
 	signedAt := registry.Millis(op.Iat * 1000) // iat is in Unix seconds
 	switch {
-	case earlier != nil: // a repetition gets the result of the first submission
+	case earlier != nil: // a duplicate gets the result of the first submission
 		return *earlier, earlier.Err
 	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
-		// It is valid by a clock that the leader may have. So it might succeed, and gets limitErr below.
+		// The operation is valid for a plausible leader clock. It might succeed, so it gets limitErr below.
 	case passes(signedAt):
-		// Only its time of signing is wrong, and by so much that the leader is sure to refuse it. So it is safe to submit,
-		// and the client gets the leader's own error.
+		// Only the signing time is wrong, and by so much that the leader is certain to reject the operation. Submitting it is
+		// therefore safe, and the client gets the leader's own error.
 		return s.cluster.Submit(ctx, op)
 	default: // it is invalid for a reason other than the time
 		return state.Result{}, err
@@ -204,7 +204,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	return state.Result{}, limitErr
 }
 
-// maxClockSkew is how far overLimit assumes that the leader's clock may be from this node's.
+// maxClockSkew is the largest difference that overLimit assumes between the leader's clock and this node's.
 const maxClockSkew = time.Minute
 
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).

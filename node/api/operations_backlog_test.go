@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A write that stayed announced would delay all later batches.
+// Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
+// Otherwise it would delay all later Raft batches.
 func TestWriteIsAnnouncedUntilItIsParsed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -23,22 +23,23 @@ import (
 // This file serves batches of operations (signed changes of records). The request and the response are NDJSON, with one line
 // for each operation.
 
-// Limits on the lines that are in flight. They allow enough lines to fill a Raft entry, and bound their memory to about
-// 128 MiB. A line is in flight from when it has been read completely until the cluster has answered. So a line that is still
-// arriving does not count, and a slow sender cannot block other batches.
+// Limits on the batch lines in flight. They allow enough lines to fill a Raft entry, and bound the lines' memory to about 128
+// MiB. A line is in flight from when it has been read completely until the cluster has responded. A line that is still arriving
+// does not count, so a slow sender cannot block other batches.
 const (
 	maxLinesInFlight = 1024 // for all batches on this node
 	maxLinesPerBatch = 256  // for one batch
 )
 
-// linesInFlight returns the limit for all batches on a node whose requests may hold memoryBytes. It shrinks with that budget.
+// linesInFlight returns the limit on lines in flight across all batches. The limit scales down with memoryBytes, the node's
+// memory budget for requests.
 func linesInFlight(memoryBytes int64) int64 {
 	lines := maxLinesInFlight * min(memoryBytes, lookup.DefaultMemoryBytes) / lookup.DefaultMemoryBytes
 	return max(lines, maxLinesPerBatch)
 }
 
-// The results of a batch stay in memory until the response is written. Each counts as resultBytes in the memory budget,
-// which is reserved for resultStep results at a time.
+// A batch's results stay in memory until the response is written. Each result is charged resultBytes against the memory budget.
+// Memory is reserved for resultStep results at a time.
 const (
 	resultBytes = 1 << 10
 	resultStep  = 1024
@@ -51,8 +52,8 @@ type batchItem struct {
 	err    error
 }
 
-// operationBatch answers POST /v1/operations/batch. Lines for different identifiers are submitted in parallel. Lines for
-// the same identifier are submitted in order, and are skipped after one has failed.
+// operationBatch handles POST /v1/operations/batch. Lines for different identifiers are submitted in parallel. Lines for the same
+// identifier are submitted in order, and are skipped after one has failed.
 //
 // The results are written only after the last line was read, because a client may send its whole body before it reads.
 func (s *writeHandlers) operationBatch(c *echo.Context) error {
@@ -95,7 +96,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	w.Header()["Cache-Control"] = lookup.ValueNoStore
 	w.Header()["Dcann-Index"] = s.writtenValue(highestCursor(items))
 
-	const writeBytes = 32 << 10 // lines are collected until they have this length
+	const writeBytes = 32 << 10 // output is buffered until it reaches this length
 	var line []byte
 	for _, item := range items {
 		line = s.appendItem(line, item, lookup.RequestID(c))
@@ -128,7 +129,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 	var (
 		items   []*batchItem
 		order   = newLineOrder()
-		window  = make(chan struct{}, maxLinesPerBatch) // a semaphore for this batch; s.lineTokens is that for all batches
+		window  = make(chan struct{}, maxLinesPerBatch) // this batch's semaphore; all batches also share s.lineTokens
 		running sync.WaitGroup
 	)
 	defer running.Wait()
@@ -181,7 +182,8 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 	return items, nil
 }
 
-// batchLine returns the operation in a line. It is parsed later, in parallel.
+// batchLine decodes a line's JSON string, and returns the operation in it. The operation is parsed later, in parallel with
+// others.
 func batchLine(text []byte) ([]byte, error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
@@ -193,7 +195,7 @@ func batchLine(text []byte) ([]byte, error) {
 // parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
 func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
 	var id registry.ID
-	defer func() { previous = place(id) }() // also after a panic, because the later lines wait for it
+	defer func() { previous = place(id) }() // even after a panic, because later lines wait for this call
 
 	object, err := s.parse(state.OperationCommand, raw)
 	if err != nil {
@@ -238,7 +240,7 @@ func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place place
 	}
 }
 
-// appendItem writes one line of the answer (wire.BatchLine). request is the request's ID, for the log.
+// appendItem writes one line of the response (wire.BatchLine). request is the request ID, for the server log.
 func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) []byte {
 	status := http.StatusCreated
 	var problem wire.Problem
@@ -269,8 +271,8 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 // lineReader reads NDJSON. It limits the length of each line, the number of empty lines, and the length of the whole body.
 type lineReader struct {
 	in     *bufio.Reader
-	left   int64 // how many more bytes the body may have
-	number int   // of the last line read
+	left   int64 // the number of bytes that the body may still have
+	number int   // the number of the last line read
 	empty  int   // how many lines were empty
 }
 

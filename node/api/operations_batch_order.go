@@ -4,11 +4,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// lineOrder finds the preceding line of a batch for each identifier. A line's identifier is known only when it has been parsed,
-// and lines are parsed in parallel. So each line waits until the one before it has been placed.
+// lineOrder finds, for each line of a batch, the preceding line with the same identifier. Lines are parsed in parallel, and a
+// line's identifier is known only after parsing. Each line therefore waits until the line before it has recorded its identifier.
 type lineOrder struct {
-	last   map[registry.ID]*batchItem // only the line whose turn it is uses this
-	placed chan struct{}              // closed when all lines so far have been placed
+	last   map[registry.ID]*batchItem // the latest line per identifier; lines access it in turn
+	placed chan struct{}              // closed when all lines so far have recorded their identifiers
 }
 
 // placeLine records a line's identifier, and returns the preceding line with that identifier, or nil. Call it exactly once.

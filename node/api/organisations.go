@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxExamined ends a page of organisations after this many were examined.
+// maxExamined is the number of examined organisations after which a page of search results ends.
 const maxExamined = 4096
 
-// organisations answers GET /v1/organisations.
+// organisations handles GET /v1/organisations.
 func (s recordHandlers) organisations(c *echo.Context) error {
 	r := c.Request()
 	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
@@ -38,8 +38,8 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	})
 }
 
-// renderOrganisations writes wire.OrganisationPage. It searches in steps of p.next() results, until the page is full, the list
-// ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
+// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStep() results at a time, until the page is full, the
+// list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
 // because a search with few matches is work too.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
 	p.Body = append(p.Body, `{"organisations":[`...)

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// longHistory creates a passport whose history takes more than two pages of wire.MaxPageBytes. All its
-// strands are disclosed, and appear with each of its n operations.
+// longHistory creates a passport whose history fills more than two pages of wire.MaxPageBytes. All its strands are disclosed, and
+// appear with each of its n operations.
 func (f *fixture) longHistory() (id registry.ID, n int) {
 	f.Helper()
 	p, _ := f.passport()
@@ -62,8 +62,8 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 	return p.id, n
 }
 
-// TestHistoryPageIsLimitedByBytes checks that a page of a long history ends at its size, before its limit. Together, the
-// pages must contain everything.
+// A page of a long history ends when it reaches wire.MaxPageBytes, even if it has fewer entries than requested. Together, the
+// pages must contain every operation.
 func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -94,8 +94,8 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 	})
 }
 
-// TestOrganisationsInSteps checks that no organisation is lost between the steps in which a page is made, and
-// that the steps end when the client has gone.
+// A page of organisations is rendered in steps. No organisation may be lost between two steps, and rendering must stop when the
+// client disconnects.
 func TestOrganisationsInSteps(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -142,7 +142,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 	})
 }
 
-// requestWithoutReading requests path from an address, and does not read the answer.
+// requestWithoutReading requests path from an address, and does not read the response.
 func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	f.Helper()
 	c, err := memnet.Dial(f.Context(), "tcp", strings.TrimPrefix(f.url, "http://"))
@@ -156,8 +156,8 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	return c
 }
 
-// TestUnreadResponsesStayWithinMemoryBudget checks answers that nobody reads. They take no more memory than their
-// budget, leave the others their share, and are given up after a time without progress.
+// Responses that the client never reads must stay within the memory budget, and leave other addresses their share. The server
+// drops them after the write timeout.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -201,8 +201,7 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	})
 }
 
-// TestUnreadStreamsOfOneConnection checks that many requests on one HTTP/2 connection count like requests on
-// many connections.
+// Many unread responses on one HTTP/2 connection count towards the memory budget as if they were on separate connections.
 func TestUnreadStreamsOfOneConnection(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -40,7 +40,7 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 			},
 			"resolver": func(path string, ids []registry.ID) answer { return b.askResolver(t, path, ids...) },
 		} {
-			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, 32)} { // the last takes several writes
+			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, 32)} { // the last batch needs several writes
 				var elements []jsontext.Value
 				decode(t, post(wire.PathResolve+wire.SuffixJSON, ids).want(t, http.StatusOK).body, &elements)
 				lines := post(wire.PathResolve, ids).want(t, http.StatusOK)
@@ -82,12 +82,13 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	})
 }
 
-// The JSON pages of events, joined, equal the NDJSON stream. The Accept header changes the format of neither request.
+// The JSON pages of events, concatenated, equal the NDJSON stream. Both requests send an Accept header for a different format,
+// which must have no effect.
 func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		createPassports(f, 250) // more than eventBytes
+		createPassports(f, 250) // their events exceed eventBytes
 		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body
 
 		// The events fill three pages at the default limit, and one at a limit of 1000.
@@ -115,11 +116,12 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 		if a := f.get(wire.PathEvents + wire.SuffixJSON + "?after=" + last); string(a.body) != `{"events":[]}` {
 			t.Errorf("after the last event: got %s, want an empty page", a.body)
 		}
-		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict) // the journal has no timeline 7
+		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict) // there is no timeline 7
 	})
 }
 
-// TestLogPrefixWithAnEncodedSlash checks the path that a generated client makes for the log of a restored registry.
+// For the log of a restored registry, a generated client sends the country and the timeline number as one path segment, with an
+// encoded slash.
 func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()

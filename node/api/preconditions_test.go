@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// doUnchecked is fixture.do for behaviour that HTTP itself defines and openapi.yaml need not describe.
+// doUnchecked is like fixture.do, but does not validate the response against openapi.yaml. Use it for behaviour that HTTP itself
+// defines.
 func (f *fixture) doUnchecked(method, path string, body []byte, header ...string) answer {
 	f.Helper()
 	h := make(http.Header)
@@ -23,8 +24,7 @@ func (f *fixture) doUnchecked(method, path string, body []byte, header ...string
 	return a
 }
 
-// TestConditionalRequests compares If-Match and If-None-Match with RFC 9110, section 13. TAG stands for the ETag of
-// the answer.
+// If-Match and If-None-Match must follow RFC 9110, section 13. In the table, TAG is a placeholder for the response's ETag.
 func TestConditionalRequests(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -38,14 +38,14 @@ func TestConditionalRequests(t *testing.T) {
 
 		for _, c := range []struct {
 			method, path string
-			header       string // If-Match: …| If-None-Match: …
+			header       string // the request headers, separated by "| "
 			want         int
 		}{
 			{"GET", record, `If-Match: TAG`, 200},
 			{"GET", record, `If-Match: "x", TAG`, 200},
 			{"GET", record, `If-Match: *`, 200},
 			{"GET", record, `If-Match: "x"`, 412},
-			{"GET", record, `If-Match: W/TAG`, 412}, // the comparison is strong
+			{"GET", record, `If-Match: W/TAG`, 412}, // If-Match uses strong comparison
 			{"HEAD", record, `If-Match: "x"`, 412},
 			{"GET", record, `If-None-Match: W/TAG`, 304},
 			{"HEAD", record, `If-None-Match: TAG`, 304},
@@ -68,7 +68,7 @@ func TestConditionalRequests(t *testing.T) {
 			{"GET", wire.PathOpenAPI, `If-None-Match: TAG`, 304},
 			{"GET", wire.PathOpenAPI, `If-Match: "x"`, 412},
 
-			// Answers without an ETag: * matches them, but no tag does.
+			// Responses without an ETag: * matches them, but no tag does.
 			{"GET", history, `If-Match: *`, 200},
 			{"GET", history, `If-Match: "x"`, 412},
 			{"GET", history, `If-None-Match: *`, 304},
@@ -80,10 +80,10 @@ func TestConditionalRequests(t *testing.T) {
 			{"GET", wire.PathLive, `If-Match: "x"`, 412},
 			{"GET", wire.PathMetrics, `If-Match: "x"`, 412},
 
-			// Addresses without a representation: nothing matches.
+			// Routes without a current representation: nothing matches, not even *.
 			{"POST", wire.PathResolve, `If-Match: *`, 412},
 			{"POST", wire.PathResolve, `If-None-Match: *`, 200},
-			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // what is wrong without the condition comes first
+			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // other errors take precedence
 			{"OPTIONS", record, `If-Match: "x"`, 204},
 		} {
 			header := []string{"Content-Type", wire.TypeJSON}
@@ -115,7 +115,7 @@ func TestConditionalRequests(t *testing.T) {
 					c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
 			}
 
-			for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
+			for _, name := range []string{"Etag", "Cache-Control"} { // RFC 9110, section 15.4.5
 				if c.want == 304 && a.Header.Get(name) != unconditional.Header.Get(name) {
 					t.Errorf("%s %s with %s: 304 with %v, want %s as with 200: %v", c.method, c.path, c.header, a.Header, name, unconditional.Header)
 				}
@@ -124,8 +124,7 @@ func TestConditionalRequests(t *testing.T) {
 	})
 }
 
-// TestPreconditionFailedNamesHeader checks that 412 names the header that was not met, and does not call an answer
-// changed that is still the same.
+// A 412 response must name the header whose condition failed, and must not claim that an unchanged ETag has changed.
 func TestPreconditionFailedNamesHeader(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -147,8 +146,8 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 	})
 }
 
-// TestWriteWithIfMatchIsRefused checks that a write with If-Match is refused, because nothing at its
-// address has an ETag. The condition of an operation is its prev.
+// A write with If-Match is rejected, because the write routes have no ETag. An operation is already conditional, through its prev
+// member.
 func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -167,7 +166,6 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	})
 }
 
-// TestHeadOfEvents checks that HEAD returns the headers of GET at once.
 func TestHeadOfEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -188,8 +186,8 @@ func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
-		// A row has the request's type and coding, then the response header that must name the alternative, and its
-		// value.
+		// Each row has the request's media type and content coding, then the response header that must name the supported
+		// alternative, and that header's value.
 		for _, c := range []struct{ typ, coding, header, want string }{
 			{"text/plain", "", "Accept", wire.TypeJSON},
 			{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},

@@ -14,12 +14,12 @@ import (
 // A strand is an entry of a passport that points to data in a vault. The signed record has only a digest of each strand. The
 // strand itself, with its salt, is a separate SD-JWT disclosure.
 
-// paramEarlier also asks for the disclosures of earlier versions of the passport. They matter to the holder because a key
-// recovery can undo recent changes, which brings an earlier version back.
+// paramEarlier is the query parameter that also requests the disclosures of the passport's earlier versions. The holder needs
+// them because a key recovery can undo recent changes, which restores an earlier version.
 const paramEarlier = "earlier"
 
-// private answers POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
-// non-public ones. The body is a request that she has signed (registry.Ask). The response is never cached.
+// private handles POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
+// private ones. The body is a request signed by the holder (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c *echo.Context) error {
 	id, err := lookup.IDParam(c)
 	if err != nil {
@@ -50,8 +50,8 @@ func (s recordHandlers) private(c *echo.Context) error {
 		return s.noPolicy()
 	}
 
-	// Validate the request's age by this node's clock, not by s.now(). That follows the time of the newest entry, which never
-	// goes back, and so can be far ahead of the holder's clock.
+	// Validate the request's age against this node's clock, not s.Now(). s.Now() follows the time of the newest entry, which
+	// never decreases, and so can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.MarkNotFound(c, err)
@@ -67,7 +67,7 @@ func (s recordHandlers) private(c *echo.Context) error {
 	return c.Blob(http.StatusOK, wire.TypeJSON, lookup.AppendPrivateRecord(nil, v, s.Now()))
 }
 
-// readAsk reads the signed request and verifies its signature, on at most one goroutine for each processor.
+// readAsk reads the signed request and verifies its signature, with at most one goroutine per CPU.
 func (s recordHandlers) readAsk(c *echo.Context) (*registry.Ask, error) {
 	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
 	if err != nil {

@@ -19,25 +19,25 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// passportWithGrantedStrand creates a passport with a public strand and a granted one, which the public record does
-// not show. It returns the disclosure of the granted strand.
+// passportWithPrivateStrand creates a passport with one public and one private strand. It returns the private strand's
+// disclosure.
 func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
 	alice, vault, public := f.passportWithProvider("http://localhost:8080/")
-	hidden := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
+	private := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
 		Visibility: registry.Granted}))
 	alice.update(func(r *registry.Record) {
-		r.Strands = registry.PadStrands([]registry.Digest{public.Digest, hidden.Digest})
-	}, hidden)
-	return alice, hidden
+		r.Strands = registry.PadStrands([]registry.Digest{public.Digest, private.Digest})
+	}, private)
+	return alice, private
 }
 
-// A private read also shows the strands that the public record hides. Its request must be recent, name this passport and
-// this country, and be signed with one of the passport's current rotation keys.
+// A private read also returns the private strands. Its request must be recent, name this passport and this country, and be signed
+// with one of the passport's current rotation keys.
 func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, hidden := f.passportWithGrantedStrand()
+		alice, private := f.passportWithGrantedStrand()
 		bob, _ := f.passport()
 		removedKey := alice.rotation[1]
 		alice.update(func(r *registry.Record) { r.Rotation = r.Rotation[:1] })
@@ -51,7 +51,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 		good := signRequest(alice.rotation[0], alice.id, country, 0)
 		future := signRequest(alice.rotation[0], alice.id, country, time.Hour)
 		a := post(good).want(t, http.StatusOK)
-		if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
+		if !bytes.Contains(a.body, []byte(private.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
 			a.Header.Get("Etag") != "" {
 			t.Errorf("private read: got %v %s, want the granted strand, no-store and no ETag", a.Header, a.body)
 		}
@@ -87,40 +87,40 @@ func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, hidden := f.passportWithGrantedStrand()
+		alice, private := f.passportWithGrantedStrand()
 		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
 		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
 		request := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
 		for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
 			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(request.Compact()))
-			if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
+			if bytes.Contains(a.want(t, http.StatusOK).body, []byte(private.Text)) != shown {
 				t.Errorf("query %q: got %s, want the removed strand shown = %t", query, a.body, shown)
 			}
 		}
 	})
 }
 
-// Client.Private returns the public and the granted strand, even of a deactivated passport, and checks each against its
+// Client.Private returns both the public and the private strand, even of a deactivated passport, and checks each against its
 // disclosure.
 func TestClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, hidden := f.passportWithGrantedStrand()
+		alice, private := f.passportWithGrantedStrand()
 		alice.deactivate()
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
 
 		r, err := c.Private(t.Context(), alice.id, country, alice.rotation[1])
 		if err != nil || r.Status != registry.Deactivated || len(r.Strands) != 2 ||
-			r.Strands[0].Disclosure != hidden.Text && r.Strands[1].Disclosure != hidden.Text {
+			r.Strands[0].Disclosure != private.Text && r.Strands[1].Disclosure != private.Text {
 			t.Fatalf("Private: got %+v, %v, want a deactivated record with both strands", r, err)
 		}
 		if _, err := c.Private(t.Context(), alice.id, "xb", alice.rotation[1]); !errors.Is(err, registry.Misdirected) {
 			t.Errorf("request for another country: got %v, want Misdirected", err)
 		}
 
-		// This server changes the granted strand's path, which the fixture set to s/hidden.
+		// This server tampers with the private strand's path, which the fixture set to s/hidden.
 		tamperingServer := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
 			f.Handler().ServeHTTP(honest, r)

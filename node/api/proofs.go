@@ -23,12 +23,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the registry's transparency log, so that clients can verify answers without trusting this node. As in C2SP
-// tlog-tiles, it serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or entries).
-// For a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
+// This file serves the registry's transparency log, so that clients can verify responses without trusting this node. As in C2SP
+// tlog-tiles, it serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or entries). For
+// a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
 
-// The values of Cache-Control for tiles. A full tile never changes within one log. The short lifetime is for a partial tile,
-// which is soon superseded. It is also for a URL that names no particular log: after a restore, that URL has other content.
+// The Cache-Control values for tiles. A full tile never changes within one log. A partial tile gets the short lifetime, because
+// it is soon superseded. So does any tile whose URL does not identify the log, because a restore changes that URL's content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
@@ -36,7 +36,7 @@ var (
 
 // logPrefixes are the routes under which the current log is served: the root, and the path in the log's name (its "origin"),
 // where clients of C2SP tlog-tiles expect it. For registry.example/fr that path is /fr. A restore from a backup starts a new log,
-// whose origin ends in a number, the epoch: registry.example/fr/1795000000000.
+// whose origin ends in the timeline number: registry.example/fr/1795000000000.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
@@ -53,7 +53,8 @@ func logPrefix(c *echo.Context) string {
 
 var encodedSlashes = strings.NewReplacer("%2F", "/", "%2f", "/")
 
-// checkPrefix refuses a prefix that names another log than that of the published checkpoint p. p is nil if there is none yet.
+// checkPrefix returns an error if prefix names a log other than the one of the published checkpoint p. p is nil if nothing has
+// been published yet.
 func checkPrefix(prefix string, p *state.Publication) error {
 	if prefix == "" {
 		return nil
@@ -70,7 +71,7 @@ func checkPrefix(prefix string, p *state.Publication) error {
 // proofHandlers serve checkpoints, tiles and bundles.
 type proofHandlers struct{ *localState }
 
-// checkpoint answers GET /checkpoint (C2SP tlog-tiles).
+// checkpoint handles GET /checkpoint (C2SP tlog-tiles).
 func (s proofHandlers) checkpoint(c *echo.Context) error {
 	_, fresh, err := lookup.ParseReadQuery(c.Request())
 	if err != nil {
@@ -90,7 +91,7 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 	return lookup.WriteText(c, p.Note)
 }
 
-// tile answers GET /tile/… with hashes or entries of the published log. With pending=true, it also serves tiles that no
+// tile handles GET /tile/…, which returns hashes or entries of the published log. With pending=true, it also serves tiles that no
 // published checkpoint covers yet. An auditor needs these before it cosigns the next checkpoint.
 func (s proofHandlers) tile(c *echo.Context) error {
 	r := c.Request()
@@ -98,7 +99,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	epoch, err := lookup.OptionalUint(q, wire.ParamEpoch)
+	timeline, err := lookup.OptionalUint(q, wire.ParamEpoch)
 	if err != nil {
 		return err
 	}
@@ -115,21 +116,21 @@ func (s proofHandlers) tile(c *echo.Context) error {
 
 	var body []byte
 	cacheControl := valueFullTile
-	namesLog := prefix != "" || epoch != 0
+	namesLog := prefix != "" || timeline != 0
 	const fullWidth = 256
 	if t.Width < fullWidth || !namesLog {
 		cacheControl = valuePartialTile
 	}
-	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client may have its checkpoint from another node
+	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client's checkpoint may come from another node
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
 			cacheControl = lookup.ValueNoStore // no majority has confirmed these hashes yet
 		}
 
-		if present := s.state.Timelines().Present().Epoch; epoch != 0 && epoch != present {
+		if present := s.state.Timelines().Present().Epoch; timeline != 0 && timeline != present {
 			return registry.Errorf(registry.NotFound, "the log of timeline %d is not available: "+
-				"this registry serves only the log of timeline %d", epoch, present)
+				"this registry serves only the log of timeline %d", timeline, present)
 		}
 		return cmp.Or(checkPrefix(prefix, s.state.Log().Published()), err)
 	})
@@ -148,7 +149,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	return nil
 }
 
-// recordBundle answers GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
+// recordBundle handles GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
 func (s proofHandlers) recordBundle(c *echo.Context) error {
 	id, err := lookup.IDParam(c)
 	if err != nil {
@@ -181,8 +182,8 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 	})
 }
 
-// readDisclosures reads the body of a POST. A passport lists its non-public strands (pointers to data in a vault) only by their
-// digests. A client that was granted access to such strands sends their SD-JWT disclosures, to have them proved too.
+// readDisclosures reads the disclosures in the body of a POST. A passport lists its private strands only by their digests. A
+// client that was granted access to such strands sends their SD-JWT disclosures, so that the bundle proves them too.
 func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservation) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
@@ -203,7 +204,7 @@ func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservatio
 	return all, nil
 }
 
-// subjectBundle answers GET /v1/subjects/{subject}/bundle. A subject is the hash that identifies a record or a strand in the log.
+// subjectBundle handles GET /v1/subjects/{subject}/bundle. A subject is the hash that identifies a record or a strand in the log.
 func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
@@ -216,7 +217,8 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// A hash does not say which entries its subject has, and a wait for only those would reveal the changes of a private strand.
+	// With sealed=true, wait for the whole log. The hash does not identify the subject's entries, and waiting for only those
+	// entries would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
@@ -307,7 +309,8 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 	return b.JSON(), nil
 }
 
-// awaitProvable is awaitPublished for a bundle. The error's kind is Unavailable.
+// awaitProvable is like awaitPublished, but returns the error for a bundle request if the wait fails. The error's kind is
+// Unavailable.
 func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 	switch {
 	case s.awaitPublished(ctx, size):
@@ -319,7 +322,7 @@ func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 		"if this persists, the leader's server log says why")
 }
 
-// awaitPublished waits until the published log has at least this size. It returns false after Config.SealWait.
+// awaitPublished waits until the published log has at least this size. It returns false if Config.PublishWait passes first.
 func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// trust waits until the whole journal is published, and returns a trust in the key that the registry states.
+// trust waits until the whole log is published, and returns a proof.Trust for the checkpoint key that the registry advertises.
 func (f *fixture) trust() *proof.Trust {
 	f.Helper()
 	testkit.Eventually(f, "the journal is published", func() bool {
@@ -70,7 +70,7 @@ func TestBundles(t *testing.T) {
 			t.Fatalf("got %+v, want a strand with its endpoint", first.Strands)
 		}
 
-		// A write with sealed=true returns only when the sealed log includes it.
+		// A write with sealed=true returns only when the published log includes it.
 		op := holder.sign(nil)
 		a := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).want(t, 201)
 		var result wire.Submitted
@@ -108,8 +108,8 @@ func TestBundles(t *testing.T) {
 	})
 }
 
-// A node renders only a few pages at a time, each with one of PageTokens. A bundle of more than PageStep entries needs
-// such a token. A short one is served even while all tokens are taken.
+// A node renders only a few pages at a time, limited by the semaphore PageTokens. A bundle of more than PageStep entries needs a
+// token. A shorter bundle is served even while all tokens are taken.
 func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -134,14 +134,14 @@ func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	})
 }
 
-// The log is served as tiles, at tile/LEVEL/INDEX, with .p/WIDTH for a partial tile. A tile is immutable only if it is
-// full and its URL identifies the log, by the prefix /zz or by the epoch.
+// The log is served as tiles, at tile/LEVEL/INDEX, with .p/WIDTH for a partial tile. A tile is immutable only if it is full and
+// its URL identifies the log, by the prefix /zz or by the timeline number.
 func TestTiles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 
-		// 32 × 8 passports fill one tile. With the policy and the seals, the log reaches into the second.
+		// 32 × 8 passports fill one tile. With the policy and the seals, the log extends into a second tile.
 		var all sync.WaitGroup
 		for range 32 {
 			all.Go(func() {
@@ -152,7 +152,7 @@ func TestTiles(t *testing.T) {
 		}
 		all.Wait()
 		f.trust() // waits until the log is published
-		epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
+		timeline := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
 		const (
 			tileWidth  = 256
 			hashBytes  = 32
@@ -163,13 +163,13 @@ func TestTiles(t *testing.T) {
 			size         int
 			cacheControl string
 		}{
-			"/zz/tile/0/000":             {tileWidth * hashBytes, "immutable"},
-			"/zz/tile/entries/000":       {tileWidth * entryBytes, "immutable"},
-			"/zz/tile/1/000.p/1":         {hashBytes, "max-age=60"},
-			"/tile/entries/001.p/2":      {2 * entryBytes, "max-age=60"},
-			"/tile/0/000?epoch=" + epoch: {tileWidth * hashBytes, "immutable"},
+			"/zz/tile/0/000":                {tileWidth * hashBytes, "immutable"},
+			"/zz/tile/entries/000":          {tileWidth * entryBytes, "immutable"},
+			"/zz/tile/1/000.p/1":            {hashBytes, "max-age=60"},
+			"/tile/entries/001.p/2":         {2 * entryBytes, "max-age=60"},
+			"/tile/0/000?epoch=" + timeline: {tileWidth * hashBytes, "immutable"},
 
-			// A restore changes these.
+			// These URLs do not identify the log, so a restore changes their content.
 			"/tile/0/000":         {tileWidth * hashBytes, "max-age=60"},
 			"/tile/0/000?epoch=0": {tileWidth * hashBytes, "max-age=60"},
 		} {
@@ -178,11 +178,11 @@ func TestTiles(t *testing.T) {
 			}
 		}
 
-		// Tiles beyond the log, malformed paths, and other epochs or countries are not found.
+		// Tiles beyond the log, malformed paths, and other timelines or countries are not found.
 		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
 			f.get(wire.PathTiles+path).problem(t, registry.NotFound)
 		}
-		for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + epoch + "/tile/0/000"} {
+		for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + timeline + "/tile/0/000"} {
 			f.get(path).problem(t, registry.NotFound)
 		}
 

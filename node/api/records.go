@@ -28,8 +28,9 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 		return v, err
 	}
 
-	// Reading the keyring (the history of the organisation's keys) is expensive. A stolen key is either retired, or only in
-	// an earlier version. So the newest version (the head) needs no keyring, unless it has retired keys.
+	// Removing stolen keys needs the keyring (the history of the organisation's keys), which is expensive to read. A stolen key
+	// is either retired, or appears only in an earlier version. The head version therefore needs no keyring, unless it has
+	// retired keys.
 	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
 	if v.Version == v.Head && !hasRetired {
 		return v, nil
@@ -68,6 +69,7 @@ func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 	return (*lookup.Batch).RenderInChunks, nil
 }
 
-// nodeCacheIdleTime is how long a node keeps a response that nobody asks for. Each collection of garbage visits every entry,
-// so an idle one soon costs more than rendering it again. Random lookups in a large registry would fill the cache with them.
+// nodeCacheIdleTime is how long a node caches a response that is not requested again. Every garbage collection scans every entry,
+// so keeping an idle entry soon costs more than rendering it again. Random lookups in a large registry would fill the cache with
+// idle entries.
 const nodeCacheIdleTime = 30 * time.Second

@@ -16,11 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// statusHandlers describe the registry, its copy of the root zone (the signed list of all countries), and whether this node is
-// ready.
+// statusHandlers serve the registry's description, the node's home page, and its copy of the root zone.
 type statusHandlers struct{ *localState }
 
-// registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy (its signed settings) and limits.
+// registry handles GET /.well-known/dcann-registry, which returns the registry's country, keys, policy and limits.
 func (s statusHandlers) registry(c *echo.Context) error {
 	if _, err := lookup.ParseQuery(c.Request()); err != nil {
 		return err
@@ -35,7 +34,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	}
 
 	s.AsOf().Put(c.Response().Header())
-	restorePending := s.restorePending() // read first, so that "false" never accompanies the log that has ended
+	restorePending := s.restorePending() // read first, so that "false" is never sent with the pre-restore log
 	var timeline *wire.Timeline
 	if i := s.state.Timelines().Present(); i.Epoch > 0 {
 		timeline = &wire.Timeline{Epoch: i.Epoch, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
@@ -71,7 +70,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	})
 }
 
-// restorePending returns nil if the node cannot tell.
+// restorePending returns the result of Config.RestorePending, or nil if it is unknown.
 func (s statusHandlers) restorePending() *bool {
 	if s.config.RestorePending == nil {
 		return nil
@@ -92,7 +91,7 @@ func texts(keys []jws.Multikey) []string {
 	return list
 }
 
-// index describes a node.
+// index returns the data for the node's home page.
 func (s statusHandlers) index(context.Context) lookup.HomePage {
 	var page lookup.HomePage
 	if s.config.Voters != nil {

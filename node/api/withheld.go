@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withholds reports whether searches omit a record. Lookups and bundles must still answer: a resolver would take their refusal
-// for an outage, and go on serving the record from before the suspension.
+// withholds reports whether searches omit a record. Lookups and bundles must still return the record. A resolver would treat an
+// error as an outage, and keep serving its copy from before the suspension.
 func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false
@@ -35,5 +35,5 @@ func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	return all, nil
 }
 
-// Withheld returns the entries of Config.Withhold that are in effect.
+// Withheld returns the entries of Config.Withhold that are in effect, that is, the organisations that searches currently omit.
 func (s *Server) Withheld() ([]wire.Withholding, error) { return s.writes.withheld() }

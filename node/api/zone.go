@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// zoneFile answers GET /zone/… with a file of the root zone, the signed list of all countries' registries. A node keeps a copy
-// of the zone, and serves it as a mirror.
+// zoneFile handles GET /zone/…, which returns a file of the root zone. A node keeps a copy of the zone, and serves it as a
+// mirror.
 func (s statusHandlers) zoneFile(c *echo.Context) error {
 	r := c.Request()
 	if _, err := lookup.ParseQuery(r); err != nil {
@@ -20,7 +20,7 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 	}
 
 	from := s.Limits.Source(r)
-	// Each answer holds an open file. So it counts towards the client's limit on concurrent expensive responses (pages).
+	// Each response holds an open file, so it counts towards the client's limit on concurrent expensive responses (pages).
 	if err := s.Limits.Pages.Take(from, 1); err != nil {
 		return err
 	}
@@ -44,13 +44,13 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 	w.Header()["Content-Type"] = lookup.ValueJSON
 	w.Header()["Cache-Control"] = lookup.ValueNoStore
 
-	piece := make([]byte, lookup.RequestBytes/2) // fits into the memory that every request reserves
+	chunk := make([]byte, lookup.RequestBytes/2) // fits into the memory that every request reserves
 	for {
-		n, err := f.Read(piece)
+		n, err := f.Read(chunk)
 		if err == io.EOF {
 			return nil
 		}
-		if w.Write(piece[:n]) != nil {
+		if w.Write(chunk[:n]) != nil {
 			return nil // the client has disconnected
 		}
 		if err != nil {

@@ -1,6 +1,7 @@
 package clerkpage
 
-// This file finds the decisions in force that the clerks have not made, or have replaced.
+// This file detects when the status in the registry contradicts the clerks' decisions, for example because an outdated decision
+// file was submitted.
 
 import (
 	"cmp"
@@ -11,16 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/decline"
 )
 
-// Alarm returns the clerks' last decision on an application if another one is in force, or nil.
+// Alarm returns the clerks' last decision on an application if the registry's status contradicts it. Otherwise it returns nil.
 func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
-// unapproved returns her last decision on an application that is in force although that decision is no approval, or nil.
-// An approval confirms the whole record, so it settles all earlier applications.
+// unapproved looks for an application that the registry has accredited although the clerks' last decision on it is not an
+// approval. It returns that decision, or nil. An approval covers the whole record, so it also settles all earlier applications.
 func (r *row) unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {
 		switch {
-		case i > 0 && n.Head == r.Notes[i-1].Head && n.Accreditation == r.Notes[i-1].Accreditation: // she has decided it again
+		case i > 0 && n.Head == r.Notes[i-1].Head && n.Accreditation == r.Notes[i-1].Accreditation: // superseded by a newer note
 		case n.Accreditation.Since > r.Accreditation.Since: // the note is newer than the registry's list
 		case n.Verdict == accreditation.Approved || r.Accreditation.Status != registry.OrgActive:
 			return nil
@@ -28,15 +29,15 @@ func (r *row) unapproved() *note {
 			if slices.ContainsFunc(n.Uses, accredited) {
 				return &n
 			}
-		case accreditation.IsApplicant(n.Accreditation) || n.aboutIdentityOf(&r.Entry): // otherwise it has reverted its change
+		case accreditation.IsApplicant(n.Accreditation) || n.aboutIdentityOf(&r.Entry): // otherwise the change was reverted
 			return &n
 		}
 	}
 	return nil
 }
 
-// overruled returns the last decision if a file has put an earlier one in force: a decline, or an approval with the other
-// answer about the owner.
+// overruled returns the clerks' last decision if a submitted file has put an earlier decision in force instead. That earlier
+// decision is a decline, or an approval that differs on whether the owner has changed.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil
@@ -54,7 +55,7 @@ func (r *row) overruled() *note {
 	return nil
 }
 
-// hasInForce reports whether the organisation has the status that a decision gives it.
+// hasInForce reports whether the organisation's current status is the one that the note's decision sets.
 func (r *row) hasInForce(n note) bool {
 	if n.Verdict == accreditation.Declined {
 		return n.Head == r.Head && r.isDeclined()
@@ -64,8 +65,8 @@ func (r *row) hasInForce(n note) bool {
 
 func (r *row) isDeclined() bool { return decline.Is(r.Accreditation.Status, r.Accreditation.Reason) }
 
-// setNotes gives the row its notes. An application that was declined against the clerks' last decision waits again, until they
-// decline it and no file has another decision.
+// setNotes attaches notes to the row. If the application was declined against the clerks' last decision, setNotes puts it back
+// into the queue. It stays there until the clerks decline it too, and no downloaded file has another decision on it.
 func (r *row) setNotes(all []note) {
 	r.Notes = all
 	if r.Waits != "" || !r.isDeclined() || len(all) == 0 {
@@ -79,7 +80,7 @@ func (r *row) setNotes(all []note) {
 	}
 }
 
-// isInFile reports whether a file has a decision on the application as it is now, so that its status may change at any time.
+// isInFile reports whether a downloaded file has a decision on the current application. If so, the status may change at any time.
 func (r *row) isInFile() bool {
 	return slices.ContainsFunc(r.Notes, func(n note) bool { return !n.Saved.IsZero() && n.about(&r.Entry) })
 }

@@ -17,29 +17,30 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxNote is the length of the longest note, in characters.
+// maxNote is the maximum length of a note, in characters.
 const maxNote = 2000
 
-// view is the page of one application.
+// view is the template data for one application's page.
 type view struct {
 	*row
 	Asked   *accreditation.Application
-	List    listStatus // of the list in which look-alikes were searched
-	Problem string     // why the clerk's decision is not saved
-	Typed   string     // her note, in that case
-	Owner   string     // the answer to the question about the owner, in that case
+	List    listStatus // the state of the list that was searched for look-alikes
+	Problem string     // why the clerk's decision was not saved
+	Typed   string     // the submitted note, to fill the form again
+	Owner   string     // the submitted owner field, to fill the form again
 }
 
-// The answers to the question whether the owner is the same.
+// The values of the form's owner field, which states whether the organisation still has the same owner.
 const (
 	sameOwner = "same"
 	newOwner  = "new"
 )
 
-// Read names the application and the decisions on it as they are shown. The form sends it back.
+// Read returns a fingerprint of the displayed application and its decisions. The form sends it back, so that staleness can detect
+// changes.
 func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
 
-// staleness says what has changed since a form with this value of Read was shown. It is empty if nothing has.
+// staleness returns a message about what has changed since the form with the fingerprint read was shown, or "" if nothing has.
 func (v view) staleness(read string) string {
 	switch {
 	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
@@ -50,14 +51,14 @@ func (v view) staleness(read string) string {
 	return ""
 }
 
-// Warned names the warnings that are shown, so that the clerk's tick covers no later one.
+// Warned returns a fingerprint of the displayed warnings, so that the clerk's checkbox cannot acknowledge a later warning.
 func (v view) Warned() string { return digest(v.Warnings()) }
 
 func digest(values ...any) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...)))
 }
 
-// Mail returns a link that drafts an e-mail to the contact. It is empty without such an address.
+// Mail returns a mailto link for the applicant's contact, or "" if the contact is not an e-mail address.
 func (v view) Mail() string {
 	to, err := mail.ParseAddress(v.Check.Contact)
 	if err != nil {
@@ -68,7 +69,7 @@ func (v view) Mail() string {
 		escape("Your application for accreditation: "+v.Name))
 }
 
-// read fetches an application as it is now.
+// read fetches the current application of the organisation whose ID is typed, and runs its checks.
 func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ID(typed)
 	if err != nil {
@@ -104,9 +105,9 @@ func (d *Desk) application(w http.ResponseWriter, r *http.Request) error {
 	return show(w, http.StatusOK, "application", v.Name, v)
 }
 
-// showEnded shows a revoked or closed organisation with its notes. why says which it is.
+// showEnded shows a revoked or closed organisation with its notes. why is the error that explains its state.
 func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
-	id, _ := input.ID(typed) // read has checked it
+	id, _ := input.ID(typed) // read has already validated the ID
 	r := &row{Entry: accreditation.Entry{ID: id}}
 	if err := d.notes.fill(r); err != nil {
 		return err
@@ -116,7 +117,7 @@ func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
 	return show(w, http.StatusOK, "ended", cmp.Or(r.Name, "Organisation"), map[string]any{"Row": r, "Why": why.Error()})
 }
 
-// buttonLabels names each verdict as the application's page does.
+// buttonLabels maps each verdict to the label of its button on the application's page.
 var buttonLabels = map[accreditation.Verdict]string{
 	accreditation.Approved:    "Approve",
 	accreditation.PapersAsked: "Request documents",
@@ -139,7 +140,8 @@ func (d *Desk) showUnsaved(w http.ResponseWriter, r *http.Request, why error) er
 	return show(w, status, "unsaved", title, content)
 }
 
-// decide saves a decision, or only checks the domain again. Any page that it shows has the typed note.
+// decide handles the application's form: it saves a decision, or only rechecks the domain. If it does not save, the response
+// shows the typed note, so that the note is not lost.
 func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return err
@@ -182,7 +184,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	return showSaved(w, v.ID)
 }
 
-// hasSaved reports whether the newest note has this decision on the application as it is now, with the typed text.
+// hasSaved reports whether the newest note already holds decision d and the typed text, for the current application.
 func (v view) hasSaved(d accreditation.Decision) bool {
 	if len(v.Notes) == 0 {
 		return false

@@ -10,34 +10,35 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// A scan reads all organisations of the registry, which takes a minute in a large country. So requests share the last list.
+// A scan reads all organisations of the registry, which takes a minute in a large country. Requests therefore share a cached
+// list.
 const (
-	listLife    = time.Minute     // a list is current for at least this long,
-	lifePerScan = 10              // and for this many times the duration of its scan
-	quickScan   = 2 * time.Second // a request with an old list waits for the new one, if scans are faster than this
+	listLife    = time.Minute     // the minimum time for which a list is cached
+	lifePerScan = 10              // a list is also cached for at least this many times its scan's duration
+	quickScan   = 2 * time.Second // if scans are faster than this, a request waits for an expired list's refresh
 )
 
-// listCache keeps the registry's list. Only requests start scans, so an idle page costs the registry nothing.
+// listCache caches the registry's list of organisations. Only requests start scans, so an idle page costs the registry nothing.
 type listCache struct {
 	client *client.Client
 	notes  notes
 	now    func() time.Time
 
 	requested chan struct{} // wakes run
-	listed    chan struct{} // gets a signal after each successful scan
+	listed    chan struct{} // signalled after each successful scan
 
 	mu      sync.Mutex
 	last    *listing // nil until a scan has succeeded
-	failure error    // of the last scan that has ended
-	running *scan    // nil if there is none
-	next    *scan    // starts after running; nil if none is requested
+	failure error    // the error of the last finished scan
+	running *scan    // nil if no scan is running
+	next    *scan    // the scan that starts when running ends; nil if none is requested
 }
 
 type scan struct {
 	done chan struct{}
 	err  error // set before done is closed
 
-	// opened has the applications that were opened during the scan, which may have read them earlier. listCache.mu guards it.
+	// opened holds the applications that clerks opened during the scan, whose own copies may be older. listCache.mu guards it.
 	opened map[registry.ID]*accreditation.Entry
 }
 
@@ -45,7 +46,8 @@ func newListCache(c *client.Client, notes notes, now func() time.Time) *listCach
 	return &listCache{client: c, notes: notes, now: now, requested: make(chan struct{}, 1), listed: make(chan struct{}, 1)}
 }
 
-// current returns the last list, and starts a scan if that list is old. It waits for a slow scan only if there is no list.
+// current returns the cached list, and starts a scan if that list has expired. It waits for a slow scan only if there is no list
+// yet.
 func (c *listCache) current(ctx context.Context) (*listing, error) {
 	c.mu.Lock()
 	l := c.last
@@ -80,11 +82,11 @@ func (c *listCache) fresh(ctx context.Context) (*listing, error) {
 	return c.await(ctx, s)
 }
 
-// requestLocked returns the scan that starts next.
+// requestLocked requests a scan unless one is already queued, and returns the queued scan.
 func (c *listCache) requestLocked() *scan {
 	if c.next == nil {
 		c.next = &scan{done: make(chan struct{}), opened: map[registry.ID]*accreditation.Entry{}}
-		c.requested <- struct{}{} // never blocks: run takes the signal before it clears next
+		c.requested <- struct{}{} // never blocks: run receives the signal before it clears next
 	}
 	return c.next
 }
@@ -123,12 +125,12 @@ func (c *listCache) update(e *accreditation.Entry) *listing {
 	return c.last
 }
 
-// listStatus tells the clerk how recent a list is.
+// listStatus describes how recent a list is, for display to the clerk.
 type listStatus struct {
 	Began      time.Time
 	Age        time.Duration
 	Refreshing bool
-	Failure    error // of a later scan
+	Failure    error // the error of a later scan, if it failed
 }
 
 func (c *listCache) status(l *listing) listStatus {
@@ -137,7 +139,7 @@ func (c *listCache) status(l *listing) listStatus {
 	return listStatus{Began: l.began, Age: c.age(l), Refreshing: c.running != nil || c.next != nil, Failure: c.failure}
 }
 
-// run makes the requested scans, one at a time, until ctx ends. A scan outlives the request that has started it.
+// run performs the requested scans, one at a time, until ctx ends. A scan outlives the request that started it.
 func (c *listCache) run(ctx context.Context) {
 	for {
 		select {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	checkLife = time.Hour // of the result of a domain check
+	checkLife = time.Hour // how long the result of a domain check is cached
 	checkWait = 10 * time.Second
 )
 
@@ -26,7 +26,7 @@ type checked struct {
 	at time.Time
 }
 
-// domainChecks keeps the results of domain checks, so that no list waits for a domain.
+// domainChecks caches the results of domain checks, so that the list page never waits for a domain.
 type domainChecks struct {
 	domains *accreditation.Domains
 	now     func() time.Time
@@ -39,7 +39,7 @@ func newDomainChecks(domains *accreditation.Domains, now func() time.Time) *doma
 	return &domainChecks{domains: domains, now: now, results: map[claim]checked{}}
 }
 
-// result returns the last result of an entry's domain check, and whether that is recent.
+// result returns the cached result of an entry's domain check, and whether it is still recent.
 func (d *domainChecks) result(e *accreditation.Entry) (_ accreditation.DomainCheck, recent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -55,7 +55,7 @@ func (d *domainChecks) keep(e *accreditation.Entry, c accreditation.DomainCheck)
 	d.results[claim{e.ID, e.Domain}] = checked{c, d.now()}
 }
 
-// check returns the result of a domain check. It asks the domain if there is no recent one, or if again is set.
+// check returns the result of an entry's domain check. It queries the domain if no recent result is cached, or if again is set.
 func (d *domainChecks) check(ctx context.Context, e *accreditation.Entry, again bool) accreditation.DomainCheck {
 	c, recent := d.result(e)
 	if recent && !again || e.Domain == "" {
@@ -71,7 +71,7 @@ func (d *domainChecks) check(ctx context.Context, e *accreditation.Entry, again 
 	return c
 }
 
-// run checks the applicants' domains that have no recent result after each scan, until ctx ends.
+// run waits for each scan, and then checks the applicants' domains that have no recent result. It returns when ctx ends.
 func (d *domainChecks) run(ctx context.Context, cache *listCache) {
 	for {
 		select {

@@ -1,10 +1,11 @@
-// Package clerkpage serves the page on which a clerk decides applications for accreditation. It holds no key and writes
-// nothing to the registry. Its pages have no script.
+// Package clerkpage serves the web page of dcann org desk, on which a clerk decides applications for accreditation. It holds no
+// key and writes nothing to the registry. Its pages use no JavaScript.
 //
-// It finds look-alikes in a cached list of all organisations, and in the applications that were opened since. The saved decisions
-// are checked against a fresh list, so the signer is warned of any look-alike that the clerk could not see.
+// It searches for look-alikes in a cached list of all organisations, plus the applications that were opened since that list was
+// read. When the decision file is downloaded, its decisions are checked against a fresh list, so the signer is warned of any
+// look-alike that the clerk could not see.
 //
-// Every path begins with a secret token. A cookie would not do: a browser sends it to all ports of this machine.
+// Every path begins with a secret token. A cookie would be unsafe, because a browser sends it to all ports of this machine.
 //
 // The tests are in the parent directory, as desk*_test.go.
 package clerkpage
@@ -35,12 +36,12 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// LinkFile is the file in a desk's directory that has its link, and so keeps its token.
+// LinkFile is the name of the file in the data directory that stores the page's link. It preserves the token across restarts.
 const LinkFile = "link.txt"
 
 var tokenInLink = regexp.MustCompile(`/([A-Z2-7]{26,})/`)
 
-// Desk is safe for concurrent use.
+// Server serves the clerk's page. It is safe for concurrent use.
 type Desk struct {
 	dir, token string
 	client     *client.Client
@@ -50,7 +51,7 @@ type Desk struct {
 	now        func() time.Time
 }
 
-// Open opens the desk in dir, and creates it if needed. c must read linearizably.
+// Open returns a Server that keeps its data in dir, which it creates if needed. c must read linearizably.
 func Open(dir string, c *client.Client, domains *accreditation.Domains, now func() time.Time) (*Desk, error) {
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, err
@@ -71,16 +72,16 @@ func Open(dir string, c *client.Client, domains *accreditation.Domains, now func
 	return d, nil
 }
 
-// Close closes the notes.
+// Close closes the notes database.
 func (d *Desk) Close() error { return d.notes.db.Close() }
 
-// WriteLink writes LinkFile for a desk at this address, and returns the link.
+// WriteLink writes the page's link for the listening address at to LinkFile, and returns the link.
 func (d *Desk) WriteLink(at net.Addr) (string, error) {
 	link := fmt.Sprintf("http://%s/%s/", at, d.token)
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
 }
 
-// Serve answers on l, and reads lists and checks domains meanwhile. It returns nil when ctx ends.
+// Serve handles requests on l, and runs scans and domain checks in the background. It returns nil when ctx ends.
 func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
 	work, ctx := errgroup.WithContext(ctx)
 	server := httpservice.HTTPServer(d.handler(), log)
@@ -92,15 +93,15 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) erro
 	})
 	work.Go(func() error {
 		d.checks.run(ctx, d.cache)
-		return server.Close() // a note is on disk before its answer, so nothing is lost
+		return server.Close() // notes are on disk before their response is sent, so none is lost
 	})
 	return work.Wait()
 }
 
-// IsLoopback reports whether a host is this machine, whatever DNS says.
+// IsLoopback reports whether host is localhost or a loopback address. It does not query DNS.
 func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// handler refuses a request that another site in the clerk's browser could have made.
+// handler returns the page's routes. It rejects any request that another site open in the clerk's browser could have made.
 func (d *Desk) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", handle(d.list))
@@ -126,7 +127,7 @@ func (d *Desk) handler() http.Handler {
 
 		token, _, below := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 		switch {
-		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // DNS rebinding
+		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // prevents DNS rebinding
 			http.Error(w, "This page is only available at a loopback address, such as 127.0.0.1.", http.StatusForbidden)
 		case subtle.ConstantTimeCompare([]byte(token), []byte(d.token)) != 1:
 			http.Error(w, "The link's access token is missing or wrong. Ask the person who started dcann org desk for the full link.",

@@ -18,11 +18,11 @@ type row struct {
 	accreditation.Entry
 	Notes []note
 
-	reopened bool // it waits although it is declined: see setNotes
+	reopened bool // declined in the registry, but back in the queue; see setNotes
 }
 
-// Decided returns the newest note if it is about the application as it is now. If nothing waits, it returns that of
-// Alarm. Otherwise the verdict is empty.
+// Decided returns the newest note if it applies to the current application. Otherwise, if the organisation is not in the queue,
+// it returns the note from Alarm. In all other cases it returns a note with an empty verdict.
 func (r *row) Decided() note {
 	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
 		return r.Notes[0]
@@ -40,7 +40,7 @@ func (r *row) toSign() bool {
 	return r.Waits != "" && n.NeedsSignature() && !isInForce
 }
 
-// StillInFile returns a decision that she has changed since it went into a file, or nil.
+// StillInFile returns a decision that is in a downloaded file and that the clerk has since changed, or nil.
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
@@ -52,15 +52,15 @@ func (r *row) StillInFile() *note {
 	return nil
 }
 
-// Overtaken reports whether the application has changed since her last decision.
+// Overtaken reports whether the application has changed since the clerk's last decision.
 func (r *row) Overtaken() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
 }
 
-// settled reports whether the page has nothing to show of an organisation.
+// settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
 func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
 
-// rows returns what waits and what is in force against the clerks' decision, oldest first, without look-alikes.
+// rows returns the rows that await a decision or have an alarm, oldest first. It does not fill in their look-alikes.
 func (d *Desk) rows(l *listing) ([]*row, error) {
 	rows := make([]*row, len(l.open))
 	for i, e := range l.open {
@@ -76,13 +76,14 @@ func (d *Desk) rows(l *listing) ([]*row, error) {
 
 const rowsPerPage = 50
 
-// position sorts as the rows of a list do: the open ones first, and each part as accreditation.OldestFirst.
+// position returns the row's sort key, which is also its pagination cursor. Open rows sort before settled ones, and each group is
+// in the order of accreditation.OldestFirst.
 func (r *row) position() string {
 	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
 }
 
-// pageOf returns the rows from a position on, and the position of the next page, or "". A row's number would not do, because
-// a colleague's decisions take rows out of the list meanwhile.
+// pageOf returns the page of rows that starts at the position from, and the next page's position, or "". A numeric offset would
+// skip rows, because a colleague's decisions can remove rows between two requests.
 func pageOf(rows []*row, from string) (page []*row, next string) {
 	start, _ := slices.BinarySearchFunc(rows, from, func(r *row, from string) int { return strings.Compare(r.position(), from) })
 	page = rows[start:]
@@ -99,10 +100,11 @@ type tab struct {
 	Current bool
 }
 
-// rereadWait limits the delay of a list for the check whether its decisions were submitted.
+// rereadWait is how long the list page waits to learn whether downloaded decisions have been submitted.
 const rereadWait = 2 * time.Second
 
-// currentRows is rows for the cached list. It reads those organisations again whose decisions have gone out to be signed.
+// currentRows returns the cached list and its rows. It refetches each organisation that has a decision in a downloaded file,
+// since that file may have been submitted.
 func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
 	l, err := d.cache.current(ctx)
 	if err != nil {
@@ -125,7 +127,7 @@ func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, rereadWait)
 	defer cancel()
-	entries, _ := accreditation.Reread(ctx, d.client, sent) // the page says how old the list is
+	entries, _ := accreditation.Reread(ctx, d.client, sent) // best effort: the page shows the list's age
 	for _, e := range entries {
 		l = d.cache.update(e)
 	}
@@ -177,7 +179,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		"Alarms": alarms, "List": d.cache.status(l)})
 }
 
-// refresh waits for a fresh list, and then redirects to it. So reloading that list does not start another scan.
+// refresh waits for a fresh list, and then redirects to the list page, so that reloading the page does not start another scan.
 func (d *Desk) refresh(w http.ResponseWriter, r *http.Request) error {
 	if _, err := d.cache.fresh(r.Context()); err != nil {
 		return err
@@ -231,14 +233,14 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 
 	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
 	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note", "alert"},
-		func(e *accreditation.Entry) []string { return cells[e.ID] }) // an error means that the browser has gone
+		func(e *accreditation.Entry) []string { return cells[e.ID] }) // an error means that the browser has disconnected
 	return nil
 }
 
-// reportedFor is how long the file of decisions tells of one that needs no signature.
+// reportedFor is how long the decision file still includes a decision that needs no signature.
 const reportedFor = 7 * 24 * time.Hour
 
-// decisions answers with the file for dcann sign. A decision that needs a signature stays in it until it is in force.
+// decisions serves the decision file for dcann sign. A decision that needs a signature stays in the file until it is in force.
 func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {
@@ -287,6 +289,6 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	d.offer(w, "application/json", "decisions", ".json")
-	_, _ = w.Write(f.Bytes()) // an error means that the browser has gone
+	_, _ = w.Write(f.Bytes()) // an error means that the browser has disconnected
 	return nil
 }

@@ -10,20 +10,21 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// listing is the registry's list at one time, with the applications that the clerk has opened since. It is immutable.
+// listing is a snapshot of the registry's list of organisations, plus the applications that the clerk has opened since. It is
+// immutable.
 type listing struct {
 	began time.Time     // when its scan began
 	took  time.Duration // how long its scan took
 
-	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan has found them
+	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
 	newer  map[registry.ID]*accreditation.Entry // opened since the scan began, and different from the listed ones
 	index  accreditation.Index
 
-	// open has the entries that the page may have to show, oldest first. So a view does not touch the settled organisations.
+	// open holds the entries that may need attention, oldest first, so that a page view need not visit the settled organisations.
 	open []*accreditation.Entry
 }
 
-// newListing indexes the result of accreditation.List.
+// newListing indexes the result of accreditation.ListOrganisations.
 func newListing(all []*accreditation.Entry, notes notes) (*listing, error) {
 	l := &listing{
 		listed: make(map[registry.ID]*accreditation.Entry, len(all)),
@@ -67,12 +68,13 @@ func (l *listing) with(e *accreditation.Entry) *listing {
 	return &next
 }
 
-// sameApplication also compares the uses that wait, because their approval changes neither the head nor the status.
+// sameApplication reports whether two entries describe the same application. It also compares the unaccredited uses, because
+// approving a use changes neither the head nor the status.
 func sameApplication(a, b *accreditation.Entry) bool {
 	return a.Head == b.Head && a.Accreditation == b.Accreditation && slices.Equal(a.Uses, b.Uses)
 }
 
-// addLookAlikes fills in the look-alikes of the rows that wait.
+// addLookAlikes fills in the look-alikes of the rows that await a decision.
 func (l *listing) addLookAlikes(rows ...*row) {
 	for _, r := range rows {
 		if r.Waits != "" {

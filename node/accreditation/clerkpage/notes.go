@@ -16,22 +16,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// note is a decision of the clerk. Its verdict is empty if it takes the one before back.
+// note records one decision of a clerk. An empty verdict withdraws the previous decision.
 type note struct {
 	accreditation.Decision
 	Head    registry.OpID `json:"head"`
 	At      time.Time     `json:"at"`
-	Uses    []string      `json:"uses,omitempty"`   // that waited
-	Contact string        `json:"contact,omitzero"` // from the applicant's domain
-	Saved   time.Time     `json:"saved,omitzero"`   // when it first went into a file to be signed
+	Uses    []string      `json:"uses,omitempty"`   // the uses that awaited approval
+	Contact string        `json:"contact,omitzero"` // from the applicant's domain file
+	Saved   time.Time     `json:"saved,omitzero"`   // when the note was first downloaded for signing
 }
 
-// about reports whether the note is about the application as it is now.
+// appliesTo reports whether the note was written for the application as it is in e, with the same head and status.
 func (n note) about(e *accreditation.Entry) bool {
 	return n.Head == e.Head && n.Accreditation == e.Accreditation
 }
 
-// aboutIdentityOf reports whether the note is about the identity that the organisation has now.
+// matchesIdentityOf reports whether the note was written for the name, LEI, jurisdiction, roles and domain that e has.
 func (n note) aboutIdentityOf(e *accreditation.Entry) bool {
 	op, err := registry.ReplayOperation([]byte(n.Operation))
 	if err != nil || op.Record == nil {
@@ -41,7 +41,7 @@ func (n note) aboutIdentityOf(e *accreditation.Entry) bool {
 	return op.Record.SameIdentity(&identity)
 }
 
-// notes keeps all notes. Its one bucket maps an organisation's identifier to a JSON array of them, newest first.
+// notes is the database of all notes. Its only bucket maps an organisation's identifier to a JSON array of notes, newest first.
 type notes struct{ db *bolt.DB }
 
 var bucket = []byte("notes-1")
@@ -74,7 +74,7 @@ func notesIn(tx *bolt.Tx, id registry.ID) (all []note, _ error) {
 	return all, nil
 }
 
-// fill gives each row its notes.
+// fill loads each row's notes.
 func (s notes) fill(rows ...*row) error {
 	return s.db.View(func(tx *bolt.Tx) error {
 		for _, r := range rows {
@@ -103,7 +103,8 @@ func (s notes) each(f func(registry.ID, []note)) error {
 
 var errNewerNote = errors.New("another decision on this application was saved at the same time")
 
-// add returns when the note is on disk. The error is errNewerNote unless the organisation has exactly known notes.
+// add stores a note, and returns when it is on disk. known is the number of notes that the caller has seen for the organisation.
+// If the database has a different number, add returns errNewerNote.
 func (s notes) add(id registry.ID, n note, known int) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
 		earlier, err := notesIn(tx, id)
@@ -117,7 +118,7 @@ func (s notes) add(id registry.ID, n note, known int) error {
 	})
 }
 
-// markSaved records that the newest note of each row goes into a file.
+// markSaved records that the newest note of each row was downloaded in a decision file.
 func (s notes) markSaved(rows []*row, at time.Time) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
 		for _, r := range rows {

@@ -34,11 +34,11 @@ func formatAge(age time.Duration) string {
 	return text.Counted(int(age/day), "day", "days")
 }
 
-// handle shows a handler's error as a page.
+// handle adapts h to an http.Handler that shows h's error as a page.
 func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A handler may wait for a scan, which can take longer than the server's write timeout.
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // fails only if the browser has gone
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // fails only if the browser has disconnected
 
 		requestlog.SetRoute(w, r.Pattern)
 		err := h(w, r)
@@ -64,6 +64,6 @@ func show(w http.ResponseWriter, status int, name, title string, content any) er
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes()) // an error means that the browser has gone
+	_, _ = w.Write(body.Bytes()) // an error means that the browser has disconnected
 	return nil
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// search returns the open rows that have all the folded words, and then the settled organisations with notes that have them.
+// search returns the rows that contain all the words: first the open rows, then the settled organisations that have notes. The
+// words must already be folded with names.Fold.
 func (d *Desk) search(l *listing, open []*row, words []string) ([]*row, error) {
 	var settled []*row
 	err := d.notes.each(func(id registry.ID, all []note) {
@@ -26,8 +27,8 @@ func (d *Desk) search(l *listing, open []*row, words []string) ([]*row, error) {
 	return append(open, settled...), err
 }
 
-// lastEntry returns an organisation's entry in the list. If the registry no longer lists it, the entry has only what the
-// newest note says of its identity, and no status.
+// lastEntry returns an organisation's entry in the list. If the registry has stopped listing it, the entry has no status, and
+// only the name, domain and LEI from the newest note.
 func lastEntry(l *listing, id registry.ID, all []note) accreditation.Entry {
 	if e := l.entry(id); e != nil {
 		return *e
@@ -55,7 +56,7 @@ func (r *row) matches(words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-// Status describes a settled organisation.
+// Status returns the status label for a settled organisation.
 func (r *row) Status() string {
 	switch s := r.Accreditation; {
 	case s.Status == "":
