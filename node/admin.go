@@ -38,14 +38,14 @@ import (
 //	POST /level             raises the cluster version (a number); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
-//	POST /cluster/found     founds the registry, if the nodes wait for that (Config.WaitsForFounding)
+//	POST /cluster/found     bootstraps the registry, if the nodes are waiting for that (Config.WaitsForFounding)
 //	POST /cluster/join      wire.Join: adds a member; unless it is a replica, it becomes a voter once it
 //	                        has caught up
 //	POST /cluster/remove    wire.Remove: removes a member
 //	POST /cluster/transfer  wire.Transfer: transfers the leadership to another node
 //	POST /cluster/check     wire.Check -> wire.CheckReport: compares the states of all nodes
 //	GET  /cluster/clock     wire.ClockReport: the time on this node, and the entries with a later time
-//	POST /cluster/clock     the same, and confirms that this node's clock is right, which clears a clock warning
+//	POST /cluster/clock     like GET, and confirms that this node's clock is right, which clears a clock warning
 //	POST /cluster/overrule  wire.Overrule: resumes signing the transparency log, although a witness (an
 //	                        outside server that cosigns this log) has objected to it
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
@@ -53,11 +53,11 @@ import (
 //	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
 //	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.ComparePath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
-//	POST /backup/files      adds name=NAME and size=BYTES to those
+//	POST /backup/files      adds name=NAME and size=BYTES to that list
 //	GET  /changes           a change file (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
-//	POST /changes/done      like /backup/done, for the changes
+//	POST /changes/done      like /backup/done, for a change file
 //	GET  /histories         wire.HistoryCheck: verifies this node's records for two seconds; after=NEXT continues
-//	GET  /limits            wire.LimitReport: the addresses that are at a rate limit of this node
+//	GET  /limits            wire.LimitReport: the client addresses that this node is rate-limiting
 //	GET  /metrics           the same as on the public listener
 //	GET  /debug/pprof/      profiles (net/http/pprof)
 func (n *Node) adminServer() *http.Server {
@@ -173,9 +173,9 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	}))
 }
 
-// overview gathers all that dcann cluster status shows.
+// overview gathers everything that dcann cluster status shows.
 func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) {
-	// The witnesses are asked meanwhile, so that their timeout does not add to the others.
+	// Query the witnesses concurrently, so that their timeout does not add to the other timeouts.
 	loss := make(chan *wire.RestoreLoss, 1)
 	go func() { loss <- n.restoreLoss(ctx, s.store) }()
 
@@ -196,11 +196,11 @@ func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) 
 	return o, err
 }
 
-// maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.
+// maxAdminBody is the maximum size of an admin request's JSON body, in bytes.
 const maxAdminBody = 64 << 10
 
-// adminJSON is adminCall for a call with a JSON body. It also writes the decoded arguments to the node's log of admin calls,
-// so Q must hold no secret.
+// adminJSON is like adminCall, for a request with a JSON body. It also adds the decoded arguments to the call's line in the
+// server log, so Q must hold no secret.
 func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error)) http.Handler {
 	return n.adminCall(func(s *session, r *http.Request) (any, error) {
 		body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
@@ -213,7 +213,7 @@ func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error
 			return nil, err
 		}
 
-		arguments, _ := wire.Encode(q) // it was decoded from JSON
+		arguments, _ := wire.Encode(q) // cannot fail: q was decoded from JSON
 		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 		return do(r.Context(), s, q)
 	})
@@ -259,7 +259,8 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error 
 	return nil
 }
 
-// backupStallLimit is how long the reader of a backup may take nothing. The backup's snapshot keeps erased data and disk space.
+// backupStallLimit is how long a client may stall while it downloads a backup. Until then, the backup's snapshot pins erased data
+// and disk space.
 const backupStallLimit = 10 * time.Minute
 
 // maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.
@@ -293,14 +294,14 @@ func (n *Node) adminHandler(handlerFor func(*session) http.Handler) http.Handler
 	return n.inSession(withSession, withoutSession.ServeHTTP)
 }
 
-// adminCall is adminrpc.Handle with the current session.
+// adminCall is like adminrpc.Handle, but also passes the current session to do.
 func (n *Node) adminCall(do func(*session, *http.Request) (any, error)) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
 		return adminrpc.Handle(func(r *http.Request) (any, error) { return do(s, r) })
 	})
 }
 
-// adminStream is adminrpc.Stream with the current session.
+// adminStream is like adminrpc.Stream, but also passes the current session to do.
 func (n *Node) adminStream(do func(*session, http.ResponseWriter, *http.Request) error) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
 		return adminrpc.Stream(backupStallLimit, func(w http.ResponseWriter, r *http.Request) error { return do(s, w, r) })

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// AdminTokenFile is the name of a file under Config.Data, with mode 0600. It holds the bearer token that a TCP
-// admin listener requires. The node writes a new token at each start.
+// AdminTokenFile is the name of a file under Config.Data, with mode 0600. It holds the bearer token that the admin socket
+// requires over TCP. The node writes a new token at each start.
 const AdminTokenFile = "admin.token"
 
 // newAdminToken makes a new token and writes it to its file under data.
@@ -32,7 +32,7 @@ func newAdminToken(data string) (string, error) {
 // rebinding), so the Host header must name a loopback address.
 func (n *Node) adminAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Set("Accept", r.Header.Get("Accept")+","+wire.TypeProblem) // a node refuses every client with a problem document
+		r.Header.Set("Accept", r.Header.Get("Accept")+","+wire.TypeProblem) // always reject with a problem document
 
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token

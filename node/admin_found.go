@@ -8,12 +8,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// foundingTimeout is how long one call waits for the founding: more than cluster.Config.FoundingWait at the longest election
-// timeout, and less than a command waits for an answer.
+// foundingTimeout is how long one POST /cluster/found waits for the bootstrap. It exceeds cluster.Config.FoundingWait at the
+// longest election timeout, and is shorter than the command's own response timeout.
 const foundingTimeout = 20 * time.Second
 
-// found lets the founding members found the registry, for as long as the call lasts. It returns nil once this node is ready.
-// The error's kind is Conflict if the node has a registry already, and Unavailable if it waits for something else.
+// found allows the founding members to bootstrap the registry while this call is in progress. It returns nil once this node is
+// ready. The error's kind is Conflict if the registry already exists, and Unavailable if the node is still waiting for something
+// else.
 func (n *Node) found(ctx context.Context) error {
 	exists := false
 	n.withSession(func(s *session) { exists = s.store.Policy() != nil })

@@ -9,14 +9,16 @@ import (
 )
 
 const (
-	// historyCallTime is how long one call verifies histories. The caller keeps the position, so a restart loses only one call.
+	// historyCallTime is how long one GET /histories call verifies records. The client holds the cursor, so a restart loses only
+	// one call's work.
 	historyCallTime = 2 * time.Second
 
-	// historyBurst is how long the verification runs before it pauses for as long, and so how long it can delay a lookup.
+	// historyBurst is how long the verification runs between pauses of the same length. It bounds the delay that a lookup can
+	// see.
 	historyBurst = time.Millisecond
 )
 
-// verifyHistories serves GET /histories. The position is an identifier, so it travels in the query, which is not logged.
+// verifyHistories serves GET /histories. The cursor is a record's identifier, so it is sent in the query, which is not logged.
 func verifyHistories(s *session, r *http.Request) (any, error) {
 	began := time.Now()
 	resumed := began

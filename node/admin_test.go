@@ -79,10 +79,10 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 		{http.MethodPost, "/scrub"}, {http.MethodPost, "/cluster/transfer"}, {http.MethodPost, "/policy"},
 		{http.MethodGet, "/backup"}, {http.MethodGet, "/metrics"}, {http.MethodGet, "/debug/pprof/cmdline"},
 	} {
-		// Each row sets one header of an otherwise valid request. Origin and Sec-Fetch-Site give a browser away.
+		// Each row sets one header of an otherwise valid request. Origin and Sec-Fetch-Site identify a browser.
 		for _, tt := range []struct {
 			header, value string
-			refused       int // the status of the refusal; 0: the request is let through
+			refused       int // expected error status; 0 if the request is allowed
 		}{
 			{"Origin", "https://page.example", http.StatusForbidden},
 			{"Origin", "null", http.StatusForbidden},
@@ -124,8 +124,8 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 	}
 }
 
-// The mode of the socket keeps other users out. So the header Host may have any value, because curl
-// --unix-socket sends any.
+// The unix socket's file mode keeps other users out, so it needs no token. The Host header may have any value, because curl
+// --unix-socket sends whatever host the URL has.
 func TestAdminSocketNeedsNoToken(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "" })
@@ -150,7 +150,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
 	running := runNode(t, nil)
-	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret"} // a log without other writers
+	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret"} // a server log without other writers
 	n.lastBackup = running.lastBackup
 	n.current.Store(running.current.Load())
 	admin := n.adminServer().Handler
@@ -177,7 +177,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	}
 }
 
-// dcann cluster found --retry repeats its call until all founders run.
+// dcann cluster found --retry repeats its call until all founding members are running, so a failed call is logged at INFO.
 func TestWaitingForFoundersIsNoError(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
@@ -193,8 +193,8 @@ func TestWaitingForFoundersIsNoError(t *testing.T) {
 	}
 }
 
-// TestSessionEndsDespiteStalledAdminClients checks that a session can end while an operator's client stands still.
-// One client has stopped reading a backup. Another one never sends the rest of its request.
+// A session can end although admin clients have stalled. One client has stopped reading a backup, and another never sends the
+// rest of its request.
 func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -274,7 +274,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 			}
 		}
 
-		// Now the reader stops for good.
+		// Now the reader stops permanently.
 		select {
 		case err := <-ended:
 			if !strings.Contains(err.Error(), "has read nothing") {
@@ -286,7 +286,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	})
 }
 
-// zeroReader is a reader of zeros without end.
+// zeroReader is an endless stream of zeros.
 type zeroReader struct{}
 
 func (zeroReader) Read(p []byte) (int, error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster"
 )
 
-// setValues gives each setting of c a value other than zero.
+// setValues sets each setting of c to a non-zero value.
 func setValues(c *Config) {
 	for i, f := range settingtag.Fields(c) {
 		switch {
@@ -27,7 +27,8 @@ func setValues(c *Config) {
 	}
 }
 
-// A setting that does not arrive, or that a field of the same name hides, would be accepted, documented and ignored.
+// Each setting must be passed on to the package that uses it. One that is dropped, or shadowed by a field of the same name, would
+// be accepted and documented, but ignored.
 func TestSettingsReachTheirPackage(t *testing.T) {
 	t.Parallel()
 	n := &Node{version: "test"}

@@ -1,7 +1,7 @@
 package node
 
-// This file tells dcann cluster status when the registry was last backed up. All members have the same data, so a backup of any
-// one counts.
+// This file adds the time of the registry's last backup to dcann cluster status. All members have the same data, so a backup of
+// any member suffices.
 
 import (
 	"fmt"
@@ -13,10 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxBackupHours is the age at which the last full backup is overdue, as for the alert DcannBackupOld.
+// maxBackupHours is the age at which the last full backup is overdue. It matches the alert DcannBackupOld.
 const maxBackupHours = 30
 
-// addBackups adds the newest backups in the members' profiles to an overview, and reports an overdue or missing one.
+// addBackups adds the newest backups that the members' profiles report to o, with a warning or note if a backup is overdue or
+// missing.
 func addBackups(o *wire.Overview, profiles map[string]peerrpc.Profile, now time.Time) {
 	var silent []string
 	for _, member := range o.Nodes {
@@ -31,7 +32,7 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.Profile, now time.
 
 	var finding string
 	switch {
-	case registry.Country(o.Country).UserAssigned(): // a trial needs no backups
+	case registry.Country(o.Country).UserAssigned(): // a test registry needs no backups
 		return
 	case o.LastBackup != nil && now.Sub(o.LastBackup.Time.Millis().Time()) > maxBackupHours*time.Hour:
 		finding = fmt.Sprintf("the last backup is over %d hours old", maxBackupHours)
@@ -42,16 +43,17 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.Profile, now time.
 	}
 
 	switch {
-	case len(silent) > 0: // they are down, or run a release that does not report its backups
+	case len(silent) > 0: // these members are down, or run a release that does not report backups
 		o.Notes = append(o.Notes, finding+", but these members have not reported theirs: "+strings.Join(silent, ", "))
-	case o.LastBackup == nil: // no warning, because a member does not learn of every backup, and forgets them with its disk
+	case o.LastBackup == nil: // only a note: a member may be unaware of a backup, or have lost its disk since
 		o.Notes = append(o.Notes, finding+": take one with dcann backup, and check that the backup timers run")
 	default:
 		o.Warnings = append(o.Warnings, finding+`: see "Backups have stopped" in docs/runbook.md`)
 	}
 }
 
-// newerBackup returns the later of known, which may be nil, and a member's backup at this Unix time, which may be 0.
+// newerBackup returns the later of two backups: known, which may be nil, and member's backup at the Unix time seconds (0 if
+// none).
 func newerBackup(known *wire.RecordedBackup, member string, seconds int64) *wire.RecordedBackup {
 	at := wire.Time(registry.MillisOf(time.Unix(seconds, 0)))
 	if seconds == 0 || known != nil && known.Time >= at {

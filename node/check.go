@@ -17,8 +17,8 @@ func (c Config) CheckFiles() (problems []error) {
 		}
 	}
 
-	// A founding node with an empty data directory will create the registry. For that it needs the first policy, the file
-	// with the registry's signed settings. Under Dev the node makes that policy itself.
+	// A founding member with an empty data directory will bootstrap the registry, and so needs the first policy file. With
+	// Config.Dev, the node generates that policy itself.
 	entries, _ := os.ReadDir(c.Data)
 	n := Node{config: c}
 	willFound := len(entries) == 0 && n.isFounder()

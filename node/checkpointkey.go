@@ -23,7 +23,8 @@ const (
 	// TrialLogHost is the Config.LogHost of a test registry.
 	TrialLogHost = "localhost"
 
-	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see logsigner.Signer.Guard).
+	// guardFile is the name of the file, beside the Raft log, that records the last checkpoint this node signed (see
+	// logsigner.Signer.Guard).
 	guardFile = "last-signed"
 )
 
@@ -97,7 +98,8 @@ func createKey(path string) (jws.PrivateKey, error) {
 	return key, vfsutil.Replace(path, text, 0o600)
 }
 
-// nextCheckpointKey returns the key of a log that has replaced an earlier one and has no checkpoint yet, or "".
+// nextCheckpointKey returns the verifier key of a new timeline's log that has not yet published a checkpoint. Otherwise it
+// returns "".
 func (n *Node) nextCheckpointKey(log state.Log) string {
 	if n.logSigner == nil || log.Published() != nil || len(log.Former()) == 0 {
 		return ""

@@ -1,7 +1,7 @@
 package node
 
-// This file has all checks of a node. They feed /readyz, the home page, the metric dcann_check and dcann cluster status.
-// A new check is one more entry, usually in memberChecks. docs/guides/monitoring.md lists their names.
+// This file defines all of a node's readiness checks. They feed /readyz, the home page, the metric dcann_check and dcann cluster
+// status. To add a check, add an entry, usually to memberChecks. docs/guides/monitoring.md lists their names.
 
 import (
 	"cmp"
@@ -19,16 +19,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxPublishLag is how much older than the newest entry the transparency log's published checkpoint may be without a warning.
-// Even an idle registry publishes a checkpoint each minute.
+// maxPublishLag is how far the published checkpoint may lag behind the newest log entry before the node warns. Even an idle
+// registry publishes a checkpoint each minute.
 const maxPublishLag = 90 * time.Second
 
-// checks returns the node's list. Strangers can read its texts, so hosts and paths go in errtext.Private.
+// checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in errtext.Private.
 func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks is checks for /readyz. It stops after a failed condition, because the other checks may read a disk that hangs.
+// probeChecks returns the checks for /readyz. If one of the conditions fails, it skips the other checks, which may read a hung
+// disk.
 func (n *Node) probeChecks(s *session) readiness.List {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
@@ -36,7 +37,8 @@ func (n *Node) probeChecks(s *session) readiness.List {
 	return n.checks(s)
 }
 
-// conditions decide whether the node is ready. Without a policy it would refuse most requests.
+// conditions returns the checks that decide whether the node is ready. They include having a policy, without which the node would
+// reject most requests.
 func (n *Node) conditions(s *session) readiness.List {
 	var noPolicy error
 	if s.store.Policy() == nil {
@@ -49,7 +51,7 @@ func (n *Node) conditions(s *session) readiness.List {
 	}
 }
 
-// memberChecks are about this node. dcann cluster status shows them for each member, from its profile.
+// memberChecks returns the checks that concern only this node. dcann cluster status shows them for each member, from its profile.
 func (n *Node) memberChecks(s *session) readiness.List {
 	var peerPort []string
 	if n.mesh != nil {
@@ -70,10 +72,10 @@ func (n *Node) memberChecks(s *session) readiness.List {
 	}
 }
 
-// registryChecks are about the registry's log, its witnesses and the root zone. dcann cluster status shows them once, as the
-// queried node finds them.
+// registryChecks returns the checks of the registry's log, its witnesses and the root zone. dcann cluster status shows them once,
+// as the queried node sees them.
 func (n *Node) registryChecks(s *session) readiness.List {
-	var objections []error // a witness's objection stops the signing
+	var objections []error // a witness's objection stops checkpoint signing
 	for _, o := range s.cluster.Objections() {
 		objections = append(objections, errors.New("the log is not signed: "+o.Error()))
 	}
@@ -94,7 +96,8 @@ func (n *Node) registryChecks(s *session) readiness.List {
 		readiness.Warn.Texts("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 
-// liveChecks are not among the warnings of dcann cluster status, which has its own lines for members and the cluster version.
+// liveChecks returns the checks that dcann cluster status omits from its warnings, because it has dedicated lines for members and
+// the cluster version.
 func (n *Node) liveChecks(s *session) readiness.List {
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
 	var timeAhead, late string
@@ -114,7 +117,8 @@ func (n *Node) liveChecks(s *session) readiness.List {
 	}
 }
 
-// operatorChecks are only in this node's profile. They read files, or name hosts and organisations.
+// operatorChecks returns the checks that appear only in this node's profile, because they read files, or name hosts and
+// organisations.
 func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 	var settings string
 	if settingsErr != nil {
@@ -134,10 +138,10 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 	}
 }
 
-// quorumWarning names the witnesses that the published checkpoint lacks, unless it has a quorum.
+// quorumWarning returns a warning that names the missing witnesses if the published checkpoint lacks a quorum of cosignatures.
 func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 	cosigners := n.cosigners(s.store.Log())
-	hasPublished := s.store.Log().Published() != nil // otherwise the witnesses may not have been asked
+	hasPublished := s.store.Log().Published() != nil // before that, the witnesses may not have been contacted
 	if trust == nil || !hasPublished || trust.IsQuorum(cosigners) {
 		return ""
 	}
@@ -149,7 +153,7 @@ func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 	return "no quorum of witnesses has cosigned the published log: it lacks " + missing.String()
 }
 
-// validityWarnings returns a warning or "" for each certificate in use, by its label in the metrics.
+// validityWarnings returns a warning or "" for each certificate in use, keyed by the certificate's metric label.
 func (n *Node) validityWarnings() map[string]string {
 	warnings := map[string]string{}
 	if n.mesh != nil {

@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// brokenWitness returns a trust file whose quorum is a witness that answers only with this status, and the witness's address.
+// brokenWitness starts a witness that always responds with status. It returns a trust file that requires this witness, and the
+// witness's address.
 func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	t.Cleanup(down.Close)
@@ -39,7 +40,8 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 	return witnesses, strings.TrimPrefix(down.URL, "http://")
 }
 
-// A member's check reaches every reader once. Only the operator gets a witness's address.
+// A failing member check appears on the home page, in /readyz and in the metrics, and exactly once in cluster status. Only
+// cluster status reveals a witness's address.
 func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)
@@ -80,7 +82,7 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 	}
 }
 
-// Only the leader consults the witnesses, but the operator may ask any node for the status.
+// Only the leader contacts the witnesses, but the operator may query any node for the status.
 func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 	t.Parallel()
 	witnesses, _ := brokenWitness(t, http.StatusServiceUnavailable)
@@ -106,7 +108,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 	}
 }
 
-// dcann cluster status --check excuses the lack of witnesses, so the node must say which warning that is.
+// dcann cluster status --check tolerates the "no witness" warning, so the overview must identify that warning.
 func TestStatusNamesTheWarningOfNoWitness(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})

@@ -22,7 +22,7 @@ func (c Config) clientTLS() (*tls.Config, error) {
 
 	pool, err := x509.SystemCertPool()
 	if err != nil {
-		pool = x509.NewCertPool() // a system may have none
+		pool = x509.NewCertPool() // the system may have no CA pool
 	}
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, invalid("the CA file %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----", c.CA)

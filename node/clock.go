@@ -6,15 +6,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file completes the report that an operator sees before confirming a node's clock. The journal is the list of all
-// changes to the registry. Each entry is dated with registry time, which is taken from the leader's clock and never goes
-// backwards. So after a leader's clock was too fast, registry time stays ahead of a correct clock.
+// This file completes the report that an operator sees before confirming a node's clock. Each entry of the registry's log is
+// dated with registry time, which is taken from the leader's clock and never goes backwards. So after a leader's clock was too
+// fast, registry time stays ahead of a correct clock.
 
-// maxAhead is the maximum number of journal entries in a wire.ClockReport.
+// maxAhead is the maximum number of log entries in a wire.ClockReport.
 const maxAhead = 100
 
-// clockReport adds to r the journal entries that are dated in the future by this node's clock: the first maxAhead of them
-// in r.Written, and their total number in r.Count.
+// clockReport adds to r the log entries that are dated in the future by this node's clock: the first maxAhead of them in
+// r.Written, and their total number in r.Count.
 func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil
@@ -31,8 +31,8 @@ func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 		event := wire.Event{Position: e.Position, Type: e.Type.String(), Time: wire.Time(e.Time), ID: e.ID}
 		subject := wire.Subject(e.Subject)
 
-		// Most entries change one record: Subject identifies the record, and Seq numbers the change. A seal is an entry
-		// that commits to all entries before it. It reuses the two fields for a Merkle root and the epoch of the log.
+		// Most entries change one record: Subject identifies the record, and Seq numbers the change. A seal is an entry that
+		// commits to all entries before it. It reuses the two fields for a Merkle root and the timeline number.
 		if e.Type == registry.EntrySeal {
 			event.Root = subject.String()
 			event.Epoch = e.Seq

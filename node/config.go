@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// Config has all settings of a node. A field with its zero value has its default, unless noted. The comments are the manual.
-// The tags declare each setting's flag, default and bounds: see "A new setting" in ARCHITECTURE.md.
+// Config holds all settings of a node. A zero field means its default, unless noted. The field comments are the manual. The tags
+// declare each setting's flag, default and bounds: see "A new setting" in ARCHITECTURE.md.
 type Config struct {
 	// Data is the directory for everything that the node must not lose. It should be on a disk of its own.
 	// The node creates it if necessary, with mode 0700. Required.
@@ -40,9 +40,9 @@ type Config struct {
 	TLSCert string `setting:"path,own" help:"PEM certificate for HTTPS; reloaded when it changes"`
 	TLSKey  string `setting:"path,own" help:"PEM private key for --tls-cert"`
 
-	// Admin is the address for the operator's commands, which give full control: "unix:<path>", a loopback
-	// host:port, or "off". Default unix:<Data>/admin.sock. Calls to host:port need the bearer token that
-	// the node writes to <Data>/admin.token at each start.
+	// Admin is the address of the admin socket, which gives full control of the node: "unix:<path>", a loopback host:port, or
+	// "off". Default unix:<Data>/admin.sock. Calls to host:port need the bearer token that the node writes to <Data>/admin.token
+	// at each start.
 	Admin string `setting:"own" help:"admin socket: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)"`
 
 	// Country is the country of the registry, two lower-case letters. It can never change.
@@ -58,27 +58,27 @@ type Config struct {
 	// this node in Nodes, or else NodeListen.
 	NodeAddress string `setting:"own" help:"host:port where other nodes reach this node (default its own entry in --node, else --node-listen)"`
 
-	// Nodes lists the registry's voting nodes and their addresses. At least one is required with NodeListen.
-	// To found a registry, give every founding node the same complete list, and start them in any order.
-	// A node that is not in the list waits until you add it with dcann cluster join.
+	// Nodes lists the registry's voting nodes and their addresses. At least one is required with NodeListen. To bootstrap a
+	// registry, give every founding node the same complete list, and start them in any order. A node that is not in the list
+	// waits until you add it with dcann cluster join.
 	//
-	// Run dcann cluster update-config whenever the voters change. The list's addresses override those that the cluster
-	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
+	// Run dcann cluster update-config whenever the voters change. The list's addresses override those that the cluster has
+	// stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
 	Nodes []peerrpc.Peer `flag:"node" setting:"own" help:"a founding member, NAME=HOST:PORT; repeat for each, identically on all nodes; later, list the current voters"`
 
-	// ManualFounding makes a test country's node without data wait for dcann cluster found, unless it can join its registry.
-	// A real country's node always waits, because founding a registry twice forks its log.
+	// ManualFounding makes an empty node in a test country wait for dcann cluster found, unless it can join an existing registry.
+	// In a real country, an empty node always waits, because bootstrapping a registry twice forks its log.
 	ManualFounding bool `setting:"shared" help:"in a test country too, make an empty node wait for dcann cluster found"`
 
-	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
-	// key, and the authorities that sign the certificates of all nodes. Changed files are loaded within 2 s.
+	// NodeCert, NodeKey and NodeCA are PEM files: this node's certificate, with Name as its DNS name; its key; and the CAs that
+	// issue all node certificates. Changed files are loaded within 2 s.
 	NodeCert string `setting:"path,own" help:"PEM certificate for peer connections, with the node's name as its DNS name; reloaded when it changes"`
 	NodeKey  string `setting:"path,own" help:"PEM private key for --node-cert, mode 0600"`
 	NodeCA   string `setting:"path,own" help:"PEM certificates of the CA that issues all node certificates; reloaded when they change"`
 
-	// Replica makes this node a read replica, which answers reads and never votes. A node that already votes
-	// refuses to start with this setting: first remove the node from the registry and empty Data.
-	// Guard a replica like a voter: it has all the data, and can ask for changes of membership and leadership.
+	// Replica makes this node a read replica, which serves reads and never votes. A node that is already a voter refuses to start
+	// with this setting: first remove the node from the registry and empty Data. Protect a replica like a voter: it has all the
+	// data, and can request membership and leadership changes.
 	Replica bool `setting:"own" help:"run as a read replica, which has all data and serves reads, but never votes"`
 
 	ClusterSettings
@@ -96,14 +96,14 @@ type Config struct {
 	// log's name (its origin), which clients pin. It must be the same on all voters. Required with CheckpointKey.
 	LogHost string `setting:"own,shared" help:"with --checkpoint-key: the operator's host name, which starts the log's origin"`
 
-	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
-	// voters the same file, usually the one that you publish. /readyz warns if there is no witness.
+	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all voters the
+	// same file, usually the one that you publish. /readyz warns if there is no witness.
 	//
-	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
-	// Writes never wait for witnesses. A new leader signs nothing until a quorum has responded.
+	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway. Writes never
+	// wait for witnesses. A new leader signs nothing until a quorum has responded.
 	//
-	// With a root zone, the leader collects the zone's quorum too, but waits for it only while the zone's cosigners work.
-	// If they stop responding, one checkpoint is 8 s late, and only clients of the zone lose their proofs.
+	// With a root zone, the leader also collects the quorum that the zone requires, but waits for it only while the zone's
+	// cosigners respond. If they stop, one checkpoint is 8 s late, and only clients that rely on the zone lose their proofs.
 	Witnesses string `setting:"path,shared" help:"trust file with the witnesses and auditors that cosign the log (dcann witness --help)"`
 
 	// Zone lists the URLs or absolute directories of the root zone. ZoneRoot is a trusted root file of that
@@ -118,8 +118,8 @@ type Config struct {
 	// witness, lookups can fail for about this long.
 	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval (default 5s)"`
 
-	// CA is a PEM file with authorities that may sign the certificates of the zone's hosts, of other countries and
-	// of witnesses. The system's authorities count too. Default: none.
+	// CA is a PEM file of CAs to trust, in addition to the system's, for connections to the root zone's hosts, other countries
+	// and witnesses. Default: none.
 	CA string `setting:"path" help:"PEM file of CA certificates for zone hosts and witnesses, in addition to the system CAs (DCANN_CA)"`
 
 	// ProxyAll makes the node use HTTPS_PROXY also for the countries and witnesses that the root zone lists.
@@ -130,29 +130,31 @@ type Config struct {
 	// resolves their names, and must refuse private addresses. It implies ProxyAll.
 	ProxyByName bool `help:"like --proxy-all, but the proxy resolves host names and must block private addresses"`
 
-	// Dev makes a registry for tests. The first start creates an accreditation key under Data
-	// (accreditation.pem, mode 0600) and signs a first policy with it. Only test country codes such as xz are
-	// allowed, because anyone who controls the machine can accredit any organisation.
+	// Dev runs a test registry. The first start creates an accreditation key under Data (accreditation.pem, mode 0600) and signs
+	// a first policy with it. Only test country codes such as xz are allowed, because anyone who controls the machine can
+	// accredit any organisation.
 	Dev bool `setting:"own" help:"run a test registry, which generates its own accreditation key and policy under --data"`
 
 	// RecoveryWindow is how long a record's higher-ranked key can undo a change by a lower-ranked key, in whole seconds,
 	// from 1 s to 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
 	RecoveryWindow time.Duration `setting:"own" help:"with --dev: how long a stronger key can undo an operation (default 72h)"`
 
-	// EraseWithin is the time within which erased data leaves a running node's directory. A large registry spreads the work
-	// over it, so a shorter time writes more. At least three times ScrubEvery. Default 7 days, or that if it is more.
+	// EraseWithin is the deadline for removing erased data from a running node's directory. A large registry spreads the erasure
+	// scrub over this time, so a shorter deadline causes more disk writes. It must be at least three times ScrubEvery. Default: 7
+	// days, or three times ScrubEvery if that is longer.
 	EraseWithin time.Duration `min:"1s" setting:"shared" help:"deadline for removing erased data from disk (default 7d, or 3 times --scrub-every if more)"`
 
-	// ScrubEvery is the shortest time between two rewrites of the tables that still hold erased data. If you set only this, the
-	// node rewrites them that often, however large they are. A node that was away for less catches up from the Raft log, within
-	// LogBytes. Default 1 h, or a third of EraseWithin if that is less.
+	// ScrubEvery is the minimum interval between two erasure scrubs, which rewrite the tables that still hold erased data. If it
+	// is set without EraseWithin, the node scrubs at this interval, however large the tables are. A node that was down for less
+	// than this time catches up from the Raft log, subject to LogBytes. Default: 1 h, or a third of EraseWithin if that is
+	// shorter.
 	ScrubEvery time.Duration `setting:"shared" help:"minimum time between rewrites of tables with erased data; if set alone, also the maximum (default 1h)"`
 
-	// ShutdownDelay is how long the node serves on after it is asked to stop, while /readyz fails. Make it longer than
-	// your load balancer takes to notice that. At most 1 h. Default 0.
+	// ShutdownDelay is how long the node keeps serving after it is asked to stop, while /readyz fails. Make it longer than your
+	// load balancer takes to notice the failing check. At most 1 h. Default 0.
 	ShutdownDelay time.Duration `min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
-	// ShutdownGrace is how long running requests may take to end when the node stops. Default 10 s.
+	// ShutdownGrace is how long the node waits for in-flight requests when it stops. Default 10 s.
 	ShutdownGrace time.Duration `default:"10s" help:"how long to wait for in-flight requests at shutdown"`
 
 	// CacheBytes is the size of the memory cache for the state on disk, at least 1 MiB. Default 128 MiB, or less if the
@@ -163,7 +165,7 @@ type Config struct {
 	Parts
 }
 
-// The settings that are declared in the packages that use them.
+// These groups of settings are declared in the packages that use them, and embedded in Config.
 type (
 	APISettings     = lookup.Settings
 	ClusterSettings = cluster.Settings
@@ -178,32 +180,32 @@ type Parts struct {
 	// CheckpointSigner replaces Config.CheckpointKey, for example with a key in a hardware module. It may be nil.
 	CheckpointSigner jws.Signer
 
-	// MarkDir is a directory outside Config.Data. The node writes its founding marker there if the directory of its key
-	// is read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
+	// MarkerDir is a directory outside Config.Data. The node writes its founding marker file there if the directory of its key is
+	// read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
 	MarkDir string
 
 	// MemoryLimit is the Go runtime's memory limit in bytes, or 0 if there is none. The node shrinks its caches and budgets to
 	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
 	MemoryLimit int64
 
-	// Release is the number of this program's release, for dcann cluster status. It may be empty.
+	// Release is this program's release version, for dcann cluster status. It may be empty.
 	Release string
 
-	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status judges the settings file
-	// and not the running process. nil means that the list does not change.
+	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status checks the settings file
+	// instead of the running process's settings. nil means that the list does not change.
 	ListedNodes func() ([]peerrpc.Peer, error)
 
-	// CheckFounding is called at the start of a node that could found a registry by itself. After an error, the node waits as with
-	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
+	// CheckFounding is called when a node starts that could bootstrap a registry automatically. If it returns an error, the node
+	// waits as with Config.ManualFounding. It may be nil. dcann serve uses it to look for an earlier registry's backups.
 	CheckFounding func(context.Context) error
 
 	// OnLock is called once the data directory is locked. It may be nil.
 	OnLock func() error
 
-	// ListBackups is cluster.Config.ListBackups. It may be nil.
+	// ListBackups is passed on as cluster.Config.ListBackups. It may be nil.
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
-	// Wire may modify the cluster configuration before the node uses it. It may be nil.
+	// ConfigureCluster can modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)
 }
 
@@ -211,7 +213,7 @@ type Parts struct {
 // leader's lease to cluster.MaxLeaseTimeout. The lease is 4/5 of the election timeout (leaseTimeout), hence the 5/4.
 const maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
 
-// leaseTimeout returns how long a leader keeps leading without contact to a majority.
+// leaseTimeout returns how long a leader stays leader without contact with a majority.
 func (c Config) leaseTimeout() time.Duration { return c.ElectionTimeout * 4 / 5 }
 
 // The defaults that depend on other settings.
@@ -221,7 +223,7 @@ const (
 	DefaultDevCountry  = registry.Country("xz")
 )
 
-// AdminOff is the Config.Admin of a node without admin listener.
+// AdminOff is the value of Config.Admin that disables the admin socket.
 const AdminOff = httpservice.AdminOff
 
 // withDefaults returns c with defaults for all missing values.
@@ -242,7 +244,7 @@ func (c Config) OwnAddress() string {
 	return cmp.Or(c.NodeAddress, c.NodeListen)
 }
 
-// Validate checks c, with its defaults, as far as possible without looking at the machine. If two settings
+// Validate checks c, with its defaults applied, as far as possible without accessing files or the network. If two settings
 // contradict each other, the message names both. The error's kind is Invalid.
 func (c Config) Validate() error {
 	c = c.withDefaults()
@@ -311,7 +313,7 @@ func (c Config) listener() httpservice.Config {
 	}
 }
 
-// validateAddresses checks that the node can listen at all its addresses.
+// validateAddresses checks that the listen addresses have valid ports and do not conflict.
 func (c Config) validateAddresses() error {
 	return httpservice.CheckAddresses(
 		httpservice.Address{Setting: "http", Value: c.HTTP},

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxReference is the maximum length of an order's reference, in bytes.
+// maxReference is the maximum length, in bytes, of the order reference in an entry of the withhold setting.
 const maxReference = 200
 
 func (c Config) validateNetworkLimits() error {
@@ -53,7 +53,7 @@ func (c Config) validateWithhold() error {
 	return nil
 }
 
-// withholdWarnings names the entries of the setting withhold that have no effect.
+// withholdWarnings returns a warning for each entry of the withhold setting that has no effect.
 func (n *Node) withholdWarnings(s *session) (warnings []string) {
 	inEffect, err := s.api.Withheld()
 	if err != nil {
@@ -69,7 +69,7 @@ func (n *Node) withholdWarnings(s *session) (warnings []string) {
 	return warnings
 }
 
-// listSetting returns the entries of a setting as a text that does not depend on their order.
+// listSetting formats a list-valued setting as a string that does not depend on the order of its entries.
 func listSetting[T any](entries []T, format func(T) string) string {
 	texts := make([]string, len(entries))
 	for i, entry := range entries {

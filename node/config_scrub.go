@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// periodsPerDeadline is how many periods of scrub-every fit into erase-within at least.
+// periodsPerDeadline is the minimum ratio of erase-within to scrub-every.
 const periodsPerDeadline = 3
 
-// scrubTimes returns the shortest and the longest time between two passes over the tables, and the deadline of an erasure. They
-// depend on which of the two settings are given, so withDefaults fills in neither.
+// scrubTimes returns the minimum and maximum interval between two erasure scrubs, and the erasure deadline. The results depend on
+// whether ScrubEvery and EraseWithin are set, so withDefaults fills in neither.
 func (c Config) scrubTimes() (shortest, longest, deadline time.Duration) {
 	if c.ScrubEvery != 0 && c.EraseWithin == 0 {
 		period := min(c.ScrubEvery, math.MaxInt64/periodsPerDeadline)

@@ -16,7 +16,7 @@ func TestConfigValidate(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		config Config
-		want   []string // parts of the message; none if it is valid
+		want   []string // expected substrings of the error; none if the config is valid
 	}{
 		{"defaults", Config{}, nil},
 		{"dev", Config{Dev: true, Country: "xz", RecoveryWindow: time.Second}, nil},
@@ -108,7 +108,7 @@ func TestConfigNeedsData(t *testing.T) {
 	}
 }
 
-// clusterConfig completes c to the valid configuration of a node that has other nodes beside it.
+// clusterConfig fills in c to make it a valid configuration for a clustered node.
 func clusterConfig(c Config) Config {
 	c.Name = "n1"
 	c.NodeCert = "c"

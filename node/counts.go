@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// countMetrics are about the registry's content. Each is absent until the node has counted: a partial count would look like
-// a loss of records.
+// countMetrics reports the numbers of passports, organisations and applications. Each metric is omitted until the node has
+// finished counting, because a partial count would look like a loss of records.
 func countMetrics(out metric.Scrape, counts state.Counts) {
 	for status, n := range counts.Passports {
 		out.Gauge("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
@@ -35,9 +35,9 @@ func countMetrics(out metric.Scrape, counts state.Counts) {
 }
 
 const (
-	countEvery      = time.Second      // while there is nothing to count
-	countRetry      = 20 * time.Second // after an error
-	countPauseRatio = 9                // of a pause to the step before it, so that counting takes a tenth of the time
+	countEvery      = time.Second      // poll interval while the counts are up to date
+	countRetry      = 20 * time.Second // delay after an error
+	countPauseRatio = 9                // pause time per unit of work time, so that counting runs a tenth of the time
 )
 
 // updateCounts keeps the counts of records up to date until ctx is done.
@@ -54,7 +54,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 
 // countStep does one step of counting, and returns how long to pause.
 func (n *Node) countStep(s *session) time.Duration {
-	if s.store.DiskError() != nil || s.store.Damage() != nil { // the node reports both, and a step could block
+	if s.store.DiskError() != nil || s.store.Damage() != nil { // both are reported elsewhere, and counting could block
 		return countEvery
 	}
 

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The state's counts become metrics, but only after the first count. Time stands still under synctest, so the age is exact.
+// The count metrics appear only after the first count has finished. The clock is frozen under synctest, so the age is exact.
 func TestCountMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		samples := func(counts state.Counts) map[string]float64 {

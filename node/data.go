@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// checkData reports whether the data directory holds a registry. It refuses an interrupted reset or restore, and a state
-// whose Raft log is missing. With a new log, the node would lose the entries that the state had not flushed, and
-// it could vote twice in one term. The error's kind is Invalid.
+// checkData reports whether the data directory holds a registry. It rejects an interrupted reset or restore, and a state whose
+// Raft log is missing. With a new Raft log, the node would lose the entries that the state had not flushed, and it could vote
+// twice in one term. The error's kind is Invalid.
 func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err

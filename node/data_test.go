@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// openNode opens a node without running it. The end of the test closes it.
+// openNode opens a node without running it, and closes it when the test ends.
 func openNode(t *testing.T, c Config) (*Node, error) {
 	t.Helper()
 	n, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler))
@@ -30,8 +30,8 @@ func openNode(t *testing.T, c Config) (*Node, error) {
 	return n, err
 }
 
-// TestDataFilesAreUnreadableByOtherUsers checks that other users cannot read a node's files, because these contain
-// granted strands. The node also corrects the permissions of files and directories that it finds.
+// Other users must not be able to read a node's files, which contain private strands. The node also tightens the permissions of
+// existing files and directories.
 func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
@@ -92,8 +92,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	}
 }
 
-// TestNotReadyWithoutPolicy checks that a node is not ready before its registry has a policy. Until then, it
-// would refuse all requests.
+// A node is not ready until its registry has a policy, because it would reject all requests.
 func TestNotReadyWithoutPolicy(t *testing.T) {
 	t.Parallel()
 	n, err := openNode(t, Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20})
@@ -118,8 +117,8 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	}
 }
 
-// TestRaftLogIsMissing checks that the error names what is missing: the Raft log, or the accreditation key.
-// The node must not make a new key or policy, or ask for one.
+// If the Raft log or the accreditation key is missing, the error says so. The node must not create a new key or policy, or ask
+// for one.
 func TestRaftLogIsMissing(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
@@ -155,8 +154,8 @@ func TestRaftLogIsMissing(t *testing.T) {
 	}
 }
 
-// devKey makes the accreditation key of a development registry, and later loads it. The file may be open to its group, but
-// not to others.
+// devKey creates a test registry's accreditation key, and later loads it. The file may be accessible to its group, but not to
+// others.
 func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// descriptors is the process's limit of open file descriptors. The node divides it into budgets, so that clients
-// cannot use up the descriptors that its files and its peers need. An eighth is left over for the Raft log, the
-// connections of members and the admin API.
+// descriptors is the process's limit of open file descriptors. The node divides it into budgets, so that clients cannot use up
+// the descriptors that its files and its peers need. An eighth is left over for the Raft log, connections to peers, and the admin
+// API.
 type descriptors int
 
 // public returns the budget for connections to the public listener: at most half of the descriptors.

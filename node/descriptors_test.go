@@ -6,8 +6,7 @@ import (
 	"github.com/dcann/dcann/internal/httpservice"
 )
 
-// TestFileDescriptorBudgetsLeaveReserve checks that clients and unauthenticated peers cannot take all file
-// descriptors, whatever the limit of the process is.
+// Clients and unauthenticated peers cannot use up all file descriptors, whatever the process's limit is.
 func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 	t.Parallel()
 	for _, d := range []descriptors{httpservice.MinDescriptors, 1024, 4096, 65536, 1 << 30} {

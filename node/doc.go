@@ -1,5 +1,5 @@
-// Package node wires up one node of a registry: the state on disk, Raft, the HTTP server, the listeners and periodic
-// maintenance. The rules for records are in package registry.
+// Package node wires up one node of a registry: the state on disk, Raft, the HTTP server, the listeners and periodic maintenance.
+// The rules for records are in package registry.
 //
 // Start reading at Config, whose comments are the manual, and at Open and Run in node.go. The main files are:
 //
@@ -11,7 +11,6 @@
 //   - checks.go has the checks behind /readyz and dcann cluster status, with selfcheck.go and fault_tolerance.go;
 //   - offline.go restores and recovers a stopped node.
 //
-// The packages below this one return their errors to it. Three of them also log, with a logger that they get from
-// here: api logs the details of failures that it hides from clients, cluster logs Raft's messages, and peer logs
-// refused connections.
+// The subpackages return their errors to this package. Three of them also log, with a logger passed from here: api logs the
+// details of failures that it hides from clients, cluster logs Raft's messages, and peer logs refused connections.
 package node

@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// handOverEvery is how often a draining node checks that it does not lead.
+// handOverEvery is how often a draining node checks whether it is the leader.
 const handOverEvery = time.Second
 
-// runDrain fails /readyz, and returns after Config.ShutdownDelay or when ctx is done. A node that was never ready has no
+// runDrain makes /readyz fail, and returns after Config.ShutdownDelay or when ctx is done. A node that was never ready skips the
 // delay, because no load balancer sends it requests.
 func (n *Node) runDrain(ctx context.Context) {
 	var delay time.Duration
@@ -30,8 +30,8 @@ func (n *Node) runDrain(ctx context.Context) {
 	n.drain.Run(ctx, delay, n.log)
 }
 
-// mayGetRequests reports whether a load balancer may have found the node ready.
-// /readyz passes a moment before announceReady ends.
+// mayGetRequests reports whether a load balancer may have seen the node as ready. It also evaluates the readiness conditions,
+// because /readyz starts to pass slightly before announceReady finishes.
 func (n *Node) mayGetRequests() (ready bool) {
 	select {
 	case <-n.ready:
@@ -42,10 +42,10 @@ func (n *Node) mayGetRequests() (ready bool) {
 	return ready
 }
 
-// avoidLeading hands leadership over if this node has or gets it before ctx is done. Closing the cluster does so too, but it
-// refuses the writes that other nodes forward meanwhile, and no load balancer can steer those away.
+// avoidLeading transfers leadership away if this node is or becomes the leader before ctx is done. Closing the cluster does that
+// too, but meanwhile rejects the writes that other nodes forward, which no load balancer can redirect.
 //
-// It hands over only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
+// It transfers only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
 func (n *Node) avoidLeading(ctx context.Context) {
 	for !n.handOver(ctx) {
 		if !timeutil.Sleep(ctx, handOverEvery) {
@@ -54,13 +54,13 @@ func (n *Node) avoidLeading(ctx context.Context) {
 	}
 }
 
-// handOver reports whether this node was the leader and has transferred its leadership.
+// handOver transfers leadership if this node is the leader, and reports whether it did.
 func (n *Node) handOver(ctx context.Context) (done bool) {
 	n.withSession(func(s *session) {
 		if s.cluster.Status().Role != "leader" {
 			return
 		}
-		if err := s.cluster.TransferLeadership(ctx, ""); err != nil { // usual for the only voter
+		if err := s.cluster.TransferLeadership(ctx, ""); err != nil { // expected if this is the only voter
 			n.log.Debug("this node leads on while it drains", "reason", err)
 			return
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// heldAnnouncement is a log that keeps a node from announcing that it is ready until the node stops.
+// heldAnnouncement is a slog.Handler that blocks the "ready" line until the node stops, so the node never finishes announcing
+// itself.
 type heldAnnouncement struct {
 	slog.Handler
 	stopping chan struct{}
@@ -31,7 +32,8 @@ func (h *heldAnnouncement) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// A load balancer follows /readyz, which passes before the node has written its marker and announced itself.
+// A load balancer relies on /readyz, which passes before the node has written its marker file and announced itself. The shutdown
+// delay must already apply then.
 func TestNodeDrainsOnceItsProbeHasPassed(t *testing.T) {
 	t.Parallel()
 	log := &heldAnnouncement{Handler: slog.NewTextHandler(t.Output(), nil), stopping: make(chan struct{})}

@@ -19,17 +19,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// eventSource does what an EventSource does in a browser (HTML standard, section 9.2). Only its clock runs a
-// hundred times faster.
+// eventSource imitates a browser's EventSource (HTML standard, section 9.2), but reconnects a hundred times faster.
 type eventSource struct {
 	url          string
 	lastID       string
 	reconnection time.Duration
 	answers      atomic.Int32 // successful responses
-	events       chan string  // their ids
+	events       chan string  // IDs of the received events
 }
 
-// run connects, again and again, until ctx ends. It returns an error if a browser would give up for ever.
+// run keeps reconnecting until ctx is done. It returns an error if a browser would give up permanently.
 func (s *eventSource) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, nil)
@@ -42,7 +41,7 @@ func (s *eventSource) run(ctx context.Context) error {
 		if s.lastID != "" {
 			req.Header.Set("Last-Event-ID", s.lastID)
 		}
-		if res, err := http.DefaultClient.Do(req); err == nil { // after a network error, it connects again
+		if res, err := http.DefaultClient.Do(req); err == nil { // a network error only causes a reconnect
 			typ := res.Header.Get("Content-Type")
 			origin := res.Header.Get("Access-Control-Allow-Origin")
 			if res.StatusCode != http.StatusOK || typ != "text/event-stream" || origin != "*" {
@@ -61,7 +60,7 @@ func (s *eventSource) run(ctx context.Context) error {
 	return nil
 }
 
-// read interprets one stream.
+// read parses one event stream response.
 func (s *eventSource) read(res *http.Response) {
 	defer res.Body.Close()
 	data, id := "", s.lastID
@@ -87,12 +86,12 @@ func (s *eventSource) read(res *http.Response) {
 	}
 }
 
-// TestEventSourceMissesNothingAcrossRestart checks that a web page which follows the events of a node misses none when
-// the node restarts. The page also connects while the node is still opening its data.
+// A web page that follows a node's event stream misses no event when the node restarts, even if it reconnects while the node is
+// still opening its data.
 func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
-	address := testkit.Address(t) // nobody takes it during the restart
+	address := testkit.Address(t) // reserved, so the port stays free during the restart
 	n := runNode(t, func(c *Config) { c.Data, c.HTTP = data, address })
 	source := &eventSource{url: n.URL() + wire.PathEvents, reconnection: 3 * time.Second, events: make(chan string)}
 	ctx, stop := context.WithCancel(t.Context())
@@ -128,7 +127,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		next()
 	}
 
-	next() // the policy
+	next() // the first policy's event
 	create(n)
 	n.stop()
 	n.wait(t)
@@ -157,7 +156,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	create(n)
 	create(n)
 
-	// The page must have seen exactly the events of the journal.
+	// The page must have seen exactly the events in the registry's log.
 	var want []string
 	each := func(e wire.Event) error {
 		want = append(want, e.Cursor.String())

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver/explorer/apireference"
 )
 
-// This file sets up the explorer, a web page for looking up records. The page shows only answers whose proofs a resolver
-// (the verifying client library) has checked against a registry's signed log. The resolver needs that log's key. It gets
-// the key from the root zone, the signed list of all registries, or from this node if no root zone is configured.
+// This file sets up the explorer, a web page for looking up records. The page shows only results whose proofs a resolver (the
+// verifying client library) has checked against a registry's signed log. The resolver needs that log's key. It gets the key from
+// the root zone, or from this node if no root zone is configured.
 
 // explorerAnswers is how many records the explorer's resolver caches.
 const explorerAnswers = 1000
@@ -64,7 +64,7 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 		return err != nil || needed > uint64(proved.Size)
 	}
 
-	// The result is from another country, or from a log that a restore has ended.
+	// The result is from another country, or from the log of an earlier timeline.
 	view, err := store.Record(id)
 	return err == nil && view.Status != registry.Moved
 }

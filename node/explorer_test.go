@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// explore returns a page of the explorer as soon as it has want.
+// explore polls an explorer page until it contains want, and returns it.
 func (r *running) explore(t *testing.T, route, want string) (status int, page string) {
 	t.Helper()
 	testkit.Until(t, func() error {
@@ -33,8 +33,8 @@ func (r *running) explore(t *testing.T, route, want string) (status int, page st
 	return status, page
 }
 
-// The explorer's pages work on a development node of the country xz, which has one passport and no root zone, witnesses or
-// organisations. Those are covered by scripts/e2e/browser.
+// The explorer's pages work on a --dev node of the country xz with one passport. scripts/e2e/browser covers root zones, witnesses
+// and organisations.
 func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, nil)

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file answers one question of dcann cluster status: would the registry survive the loss of any one machine? Three
-// groups of servers matter: the Raft voters; the registry's public endpoints, as the root zone (the signed list of all
-// registries) names them; and the witnesses, outside servers whose cosignatures make the registry's proofs valid.
+// This file determines, for dcann cluster status, whether the registry would survive the loss of any one machine. Three groups of
+// servers matter: the Raft voters; the registry's public endpoints, as listed in the root zone; and the witnesses, whose
+// cosignatures make the registry's proofs valid.
 
 // probeTimeout limits the DNS lookups and requests for one group of servers.
 const probeTimeout = 2 * time.Second
@@ -36,7 +36,8 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
 		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
 	}
-	// Without a checkpoint, the witnesses may not have been asked. The self-check below then fails.
+	// Before the first checkpoint, the witnesses may not have been contacted, so skip them. The self-check below fails in that
+	// case.
 	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().Published() != nil {
 		cosigned := n.cosigners(s.store.Log())
 		g := serverGroup{
@@ -72,9 +73,9 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 type serverGroup struct {
 	needed   string                                               // for messages: what clients need of the group
 	failing  string                                               // for messages: describes a server that does not work
-	together string                                               // for messages: says that all servers work, and are on one machine; may be empty
+	together string                                               // message for when all servers work but share one machine; may be empty
 	hosts    map[string]string                                    // server name -> host
-	works    func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status says that elsewhere
+	works    func(ctx context.Context, name string) (bool, error) // the error gives the reason, unless the status shows it elsewhere
 	enough   func(working map[string]bool) bool                   // whether these servers suffice
 }
 
@@ -95,7 +96,7 @@ func voterGroup(o wire.Overview) serverGroup {
 	}
 
 	works := func(_ context.Context, name string) (bool, error) {
-		if pemfile.HasExpired(o.Certificates[name].Expires) { // its open connections still work, but it can make no new one
+		if pemfile.HasExpired(o.Certificates[name].Expires) { // existing connections still work, but new ones fail
 			return false, errors.New("its certificate has expired")
 		}
 		return healthy[name], nil

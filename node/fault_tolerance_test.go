@@ -52,7 +52,7 @@ func TestVoterWithExpiredCertificateIsNoSpare(t *testing.T) {
 	}
 }
 
-// readyHosts answers each request in memory, with 200 for the hosts that it has.
+// readyHosts is a fake transport that responds to /readyz with 200 for the listed hosts, and with 502 otherwise.
 type readyHosts map[string]bool
 
 func (h readyHosts) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -14,17 +14,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A founding marker records that this node's registry has been founded (bootstrapped). It lives outside the data directory, so
-// the node can distinguish a lost disk or a wrong path from a first start. Founding the registry a second time would fork its log.
+// A founding marker file records that this node's registry has been bootstrapped. It lives outside the data directory, so the
+// node can distinguish a lost disk or a wrong path from a first start. Bootstrapping the registry a second time would fork its
+// log.
 const markerText = "This node's registry was founded. " +
 	"While this file exists, the node founds no second one on an empty data directory.\n"
 
-// foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
-// returns none if the node has no file with the first policy (the registry's signed settings), or if it has neither a key
-// for signing the log (n.logSigner) nor a TLS key for the cluster.
+// foundingMarkers returns the possible paths of the marker file: one beside the node's key, and one in Parts.MarkerDir. It
+// returns none if the node has no first policy file, or has neither a checkpoint key (n.logSigner) nor a TLS key for the cluster.
 //
-// The file name contains a hash that identifies the registry, so that a marker does not block the founding of a different
-// registry. The hash covers the log's name and public key or, if the node signs no log, the policy file.
+// The file name contains a hash that identifies the registry, so that a marker file does not block bootstrapping a different
+// registry. The hash covers the log's origin and public key or, if the node signs no log, the policy file.
 func (n *Node) foundingMarkers() (markers durable.Marker) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
@@ -48,15 +48,16 @@ func (n *Node) foundingMarkers() (markers durable.Marker) {
 	return markers
 }
 
-// resetMarkerFile is a further marker, which Reset leaves in the data directory. A node in a container has no other.
+// resetMarkerFile is an additional marker file, which Reset leaves in the data directory. In a container, it is the only one.
 const resetMarkerFile = "founded"
 
-// signsOfFounding returns the existing markers, including that of a reset. Each of them forbids a founding.
+// existingMarkerFiles returns the paths of the founding marker files that exist, including Reset's. Any of them forbids
+// bootstrapping a registry.
 func (n *Node) signsOfFounding() []string {
 	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).Existing()
 }
 
-// RegistryCountry returns the country that the settings or the file of the first policy name, or "".
+// RegistryCountry returns the country from the first policy file, or else Config.Country, which may be "".
 func (c Config) RegistryCountry() registry.Country {
 	if _, policy, err := readPolicy(c.Policy); err == nil {
 		return policy.Country
@@ -64,15 +65,15 @@ func (c Config) RegistryCountry() registry.Country {
 	return c.Country
 }
 
-// WaitsForFounding reports whether a node without data founds a registry only at its operator's request. In a real country
-// it always does, because a rebuilt server may have no sign of its past.
+// WaitsForFounding reports whether an empty node bootstraps a registry only at the operator's request. This is always true in a
+// real country, because a rebuilt server may have no trace of an earlier registry.
 func (c Config) WaitsForFounding() bool {
 	country := c.RegistryCountry()
 	return c.ManualFounding || country != "" && !country.UserAssigned()
 }
 
-// foundingIsRefused asks Parts.CheckFounding if nothing else keeps this node from founding a registry. That covers a rebuilt
-// server, which has lost its marker too.
+// foundingIsRefused reports whether Parts.CheckFounding vetoes bootstrapping. It calls that hook only if nothing else prevents
+// bootstrapping. The hook protects a rebuilt server, which has lost its marker file along with its data.
 func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
 	if n.config.CheckFounding == nil || !n.isFounder() || len(n.signsOfFounding()) > 0 {
 		return false
@@ -90,7 +91,7 @@ func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
 	return err != nil
 }
 
-// markerAdvice tells the operator what to do if these markers exist but the data directory is empty.
+// markerAdvice tells the operator what to do if these marker files exist but the data directory is empty.
 func markerAdvice(markers []string) string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
 		"directory. To found a new registry, whose log clients will report as a fork, delete " +
@@ -100,7 +101,7 @@ func markerAdvice(markers []string) string {
 const markerWarning = "this node cannot write its founding marker, so it would found a second registry if all data were lost: " +
 	"set manual-founding to true on all nodes"
 
-// retryMarker writes a marker that could not be written at the start.
+// retryMarker retries writing the founding marker file, if that failed at startup.
 func (n *Node) retryMarker() {
 	if n.markerMissing.Load() && n.foundingMarkers().Write(markerText) == nil {
 		n.markerMissing.Store(false)

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The founding marker is a file that records that the registry was founded. A node that cannot write it runs with a warning,
-// and keeps trying.
+// The founding marker file records that the registry was bootstrapped. A node that cannot write it runs with a warning, and keeps
+// trying.
 func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 	t.Parallel()
 	markerDir := filepath.Join(t.TempDir(), "missing")
@@ -19,7 +19,7 @@ func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 		c.Dev = false
 		c.Policy = policy
 		c.LogHost = "registry.example"
-		c.CheckpointSigner = testkit.Key() // there is no key file to put the marker beside
+		c.CheckpointSigner = testkit.Key() // so there is no key file, and no marker file beside it
 		c.MarkDir = markerDir
 	})
 	warnings := func() []string { return n.checks(n.current.Load()).Warnings() }

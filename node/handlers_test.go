@@ -11,12 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestRunWaitsForHandlers checks that Run waits for the handler of a request that was cut off after
-// Config.ShutdownGrace. Close could otherwise close the state while the handler uses it.
+// Run waits for the handler of a request that was cut off after Config.ShutdownGrace. Close could otherwise close the state while
+// the handler uses it.
 func TestRunWaitsForHandlers(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace = time.Millisecond })
-	body, w := io.Pipe() // a batch that does not end
+	body, w := io.Pipe() // a batch request body that never ends
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, n.URL()+wire.PathBatch, body)
 	if err != nil {
 		t.Fatal(err)
@@ -44,5 +44,5 @@ func TestRunWaitsForHandlers(t *testing.T) {
 	<-answered
 }
 
-// busy reports whether a handler runs.
+// busy reports whether any request handler is running.
 func (r *running) busy() bool { return r.current.Load().handlers.Busy() }

@@ -22,7 +22,7 @@ func (n *Node) maintain(ctx context.Context) {
 	memory := time.Tick(memoryEvery)
 
 	watch := diskLog{min: n.config.MinFree}
-	var reloads httpservice.ReloadLog // remembers what it has logged
+	var reloads httpservice.ReloadLog // suppresses repeated log lines
 	var peerWarnings []string
 	for {
 		select {
@@ -35,7 +35,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.followCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			reloads = httpservice.ReloadLog{} // so that the operator sees a lasting error again
+			reloads = httpservice.ReloadLog{} // log a persistent error again after an explicit reload
 			n.followCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)
@@ -61,7 +61,7 @@ func (n *Node) withSession(do func(*session)) {
 	}
 }
 
-// followCertificate reloads the certificate for other nodes if its files have changed.
+// reloadPeerCertificate reloads the certificate for peer connections if its files have changed.
 func (n *Node) followCertificate(reloads *httpservice.ReloadLog) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
@@ -69,7 +69,8 @@ func (n *Node) followCertificate(reloads *httpservice.ReloadLog) {
 	}
 }
 
-// logPeerWarnings logs the warnings about the links to the other nodes, except those that are in logged. It returns all of them.
+// logPeerWarnings logs the current warnings about peer connections, skipping those already in logged. It returns all current
+// warnings.
 func (n *Node) logPeerWarnings(logged []string) []string {
 	if n.mesh == nil {
 		return nil

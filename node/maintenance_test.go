@@ -14,12 +14,12 @@ func TestExpiredCertificateIsLoggedOnceAsError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := peer.Config{Name: "n1", Listen: "127.0.0.1:0"}
-		c.Cert, c.Key, c.CA = newTestAuthority(t).issue("n1") // for an hour
+		c.Cert, c.Key, c.CA = newTestAuthority(t).issue("n1") // valid for an hour
 		mesh, err := peer.Open(c)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = mesh.Close() // a real listener would keep the clock from moving
+		_ = mesh.Close() // an open listener would stop the synctest clock
 
 		var log strings.Builder
 		var logged []string

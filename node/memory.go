@@ -14,7 +14,7 @@ import (
 // This file fits a node into its memory limit. The caches and the requests in flight each get a fraction of it. The rest is
 // for Raft, connections, the Merkle map, and garbage that is not collected yet.
 
-// memoryBudgets are the sizes of everything that a node can make smaller. All but connections are in bytes.
+// memoryBudgets holds the limits that a node reduces when memory is short. connections is a count; the others are in bytes.
 type memoryBudgets struct {
 	blockCache  int64 // Pebble counts its memtables against this
 	memTable    int64
@@ -27,19 +27,19 @@ const (
 	// minMemoryLimit is the limit below which the budgets stop shrinking.
 	minMemoryLimit = 192 << 20
 
-	// minRequestBytes is the smallest budget for requests in which the largest request fits into the share of one address.
-	// That is the arrival of a passport from another country, which holds twice wire.MaxAttached.
+	// minRequestBytes is the smallest request budget at which one client address's share still fits the largest request. That
+	// request transfers a passport from another country, and holds twice wire.MaxAttached in memory.
 	minRequestBytes = 112 << 20
 
 	// baseMemory is what a busy node needs besides its budgets and the Merkle map.
 	baseMemory = 88 << 20
 
-	// mapCopies is how often the top of the Merkle map can be in memory. A backup or a full check opens a snapshot of the state,
-	// loads the stored map to compare it, and rebuilds it from the rows.
+	// mapCopies is how many copies of the top of the Merkle map can be in memory at once. A backup or a full check opens a
+	// snapshot of the state, loads the stored map to compare it, and rebuilds it from the rows.
 	mapCopies = 4
 )
 
-// memoryBudgets returns the defaults, or less where MemoryLimit requires it. CacheBytes wins over both.
+// memoryBudgets returns the default budgets, reduced where MemoryLimit requires it. An explicit CacheBytes overrides both.
 func (c Config) memoryBudgets() memoryBudgets {
 	fit := func(byDefault, divisor int64) int64 {
 		if c.MemoryLimit == 0 {

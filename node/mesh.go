@@ -28,8 +28,8 @@ import (
 // This file connects package cluster to the other nodes. The mesh is the node's peer port and its mutual-TLS connections
 // (package peer). It carries Raft's messages, and the calls (RPCs) between nodes, such as a forwarded write.
 
-// flushInterval is the longest time between two flushes of the state. However small a flush is, every fourth has a whole level of
-// tables rewritten. The size of a memtable bounds what a start after a crash must replay.
+// flushInterval is the longest time between two flushes of the state. It is long because every fourth flush, however small,
+// causes a whole level of tables to be rewritten. The memtable size bounds how much must be replayed after a crash.
 const flushInterval = 2 * time.Minute
 
 // cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
@@ -85,9 +85,9 @@ func openMesh(n *Node) (*peer.Mesh, error) {
 	return m, nil
 }
 
-// peerConfig returns the settings of the peer port. Only nodes that the cluster knows may connect. While this node is
-// opening its data (n.current is nil), it knows no members yet, so every node with a valid certificate may connect.
-// A connection alone gives no access: the cluster checks the sender of each call, and of each read from a Raft stream.
+// peerConfig returns the settings of the peer port. Only nodes that are known to the cluster may connect. While this node is
+// opening its data (n.current is nil), it has no member list yet, so every node with a valid certificate may connect. A
+// connection alone gives no access: the cluster checks the sender of each call, and of each read from a Raft stream.
 func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
@@ -108,8 +108,8 @@ type meshLinks struct {
 	mesh    *mesh
 	address func(string) (string, bool) // returns the host:port of a node name
 
-	// Forwarded writes have their own client. A write that waits for the leader must not delay control calls, such
-	// as the calls that ask for the leader and its commit index.
+	// Forwarded writes have their own client. A write that waits for the leader must not delay control calls, such as the queries
+	// for the leader and its commit index.
 	control, writes *http.Client
 
 	server       *http.Server
@@ -161,7 +161,7 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
 	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxCall))
-	_ = control.SetReadDeadline(time.Time{}) // otherwise it would cut off a long answer
+	_ = control.SetReadDeadline(time.Time{}) // otherwise the deadline would cut off a slow response
 	if err != nil {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)
 		return
@@ -220,7 +220,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 
 	response, err := client.Do(r)
 	if outer, ok := errors.AsType[*url.Error](err); ok {
-		err = outer.Err // the inner error names the node too
+		err = outer.Err // drop the URL; the inner error already names the node
 	}
 	if err != nil && !connected {
 		return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, err)
@@ -281,7 +281,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	}
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
-	// Any of these connections may bring a snapshot. After an error, such a transfer only survives a shorter outage.
+	// Any of these connections may carry a snapshot. If setting the timeout fails, a transfer merely tolerates a shorter outage.
 	_ = peer.SetUserTimeout(conn, peerrpc.MaxSnapshotPause)
 
 	l.mu.Lock()

@@ -17,21 +17,21 @@ const (
 	maxWriteTimeout = peerrpc.MaxSnapshotPause // for one chunk
 	maxReplyTimeout = 5 * time.Minute          // long, because the receiver of a snapshot syncs it before it replies
 
-	// Written bytes may still be in the buffers of a thin line. So each chunk adds this much to the wait for the reply.
+	// Written bytes may still be in the buffers of a slow link. So each chunk adds this much to the wait for the reply.
 	chunkTransit = 2 * time.Second
 )
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
 //
 // Raft sets one deadline for a whole message. For a snapshot, that deadline grows with the snapshot's size. This has two
-// faults: a slow link misses the deadline on every attempt, and a stalled receiver blocks a large snapshot for hours. So
+// drawbacks: a slow link misses the deadline on every attempt, and a stalled receiver blocks a large snapshot for hours. So
 // progressConn gives each chunk its own, capped deadline.
 //
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {
 	net.Conn
 	timeout time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
-	written int64         // bytes since then
+	written int64         // bytes written since the last SetDeadline
 }
 
 // SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
@@ -39,7 +39,7 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
 	c.written = 0
 
-	// Only a snapshot gets more than raftTimeout. Raft closes its connection afterwards.
+	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so this need not be undone.
 	if c.timeout > raftTimeout {
 		c.timeout = max(c.timeout, peerrpc.MaxSnapshotPause)
 		if err := peer.SetUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {

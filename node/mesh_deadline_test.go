@@ -25,7 +25,7 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 	const chunks = 20
 	for name, tt := range map[string]struct {
 		deadline     time.Duration
-		chunksRead   int // by the receiver, one a second
+		chunksRead   int // the receiver reads one chunk per second
 		answers      bool
 		wantDuration time.Duration
 	}{
@@ -33,7 +33,7 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 		"a slow link": {deadline: raftTimeout, chunksRead: chunks, answers: true, wantDuration: chunks * time.Second},
 		// The write fails maxWriteTimeout after the last chunk was read.
 		"a receiver that stands still": {deadline: 24 * time.Hour, chunksRead: 2, wantDuration: 2*time.Second + maxWriteTimeout},
-		// The wait for the reply allows chunkTransit for each chunk, since it may still be in a buffer on the way.
+		// The wait for the reply allows chunkTransit for each chunk, which may still be in a network buffer.
 		"entries in a line's buffers": {
 			deadline:     raftTimeout,
 			chunksRead:   chunks,

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// testAuthority issues certificates of one authority, into files of a directory.
+// testAuthority is a test CA that writes the certificates it issues into a directory.
 type testAuthority struct {
 	t         *testing.T
 	dir       string
@@ -61,7 +61,7 @@ func (h testAuthority) issue(name string) (cert, key, ca string) {
 	return file("cert", certPEM), file("key", keyPEM), file("ca", trusted)
 }
 
-// openPeers opens the ports of two nodes, each with a certificate of its own.
+// openPeers opens the peer ports of two nodes, each with its own certificate.
 func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	t.Helper()
 	h := newTestAuthority(t)
@@ -78,7 +78,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	return open("a"), open("b")
 }
 
-// connect links two nodes: a can call b, and b answers with answer.
+// connect links two nodes, so that a can call b. The function answer handles b's calls.
 func connect(t *testing.T, answer peerrpc.Answer) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
@@ -117,7 +117,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 		writers.Wait()
 	})
 
-	// Send twice as many writes as there are connections for them. All block at node b.
+	// Send twice as many writes as the write client has connections. All block at node b.
 	for range 2 * peer.CallsPerNode {
 		writers.Go(func() { _, _ = a.Call(ctx, "b", peerrpc.MethodSubmit, nil) })
 	}
@@ -165,15 +165,14 @@ func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
 	caller.Wait() // Close has ended the connection
 	select {
 	case <-closed: // too early: the goroutine above reports it
-	case <-time.After(100 * time.Millisecond): // no event shows that Close waits
+	case <-time.After(100 * time.Millisecond): // no event signals that Close is blocked, so wait a little
 	}
 	close(gate)
 	<-closed
 }
 
-// Raft sends the next message to a node only after the answer to the last one. By default, it would not wait.
-// Then one rejected message could stop replication for ever (TestRejectedAppendDoesNotStallReplication in
-// node/cluster).
+// Raft must wait for the response to each message before it sends the next to that node. With its default pipelining, one
+// rejected message could stop replication permanently (TestRejectedAppendDoesNotStallReplication in node/cluster).
 func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	t.Parallel()
 	a, _ := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
@@ -191,7 +190,7 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	}
 }
 
-// The guard gets the name from the certificate, and is asked again on a connection that is open already.
+// The Raft guard receives the name from the sender's certificate, and is also consulted on connections that are already open.
 func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
 	t.Parallel()
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
@@ -222,7 +221,8 @@ func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
 	}
 }
 
-// systemd restarts a node that ends as unavailable, and never one whose configuration is invalid.
+// A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only in the first
+// case.
 func TestStartIsUnavailableIfRenewalStaysHalfDone(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)

@@ -91,7 +91,7 @@ func abilityGrades(faults []wire.HealthFault) map[wire.Ability]float64 {
 	return grades
 }
 
-// memberMetrics are the leader's. A member that has never answered has no clock offset and no lag.
+// memberMetrics reports the leader's view of each member. A member that has never responded has no clock offset or lag metric.
 func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
 	for _, m := range members {
 		out.Gauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is healthy.",
@@ -200,8 +200,8 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 		float64(scrub.LargestCompaction))
 }
 
-// In diskMetrics, the journal is the list of all changes. The log
-// is the transparency log over that journal, not the Raft log. A seal is the journal entry up to which it is signed.
+// diskMetrics reports on disk space, backups, the state and the registry's log. dcann_journal_entries and the dcann_log metrics
+// describe that log, not the Raft log.
 func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status) {
 	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.Free))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",

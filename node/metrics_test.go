@@ -30,13 +30,13 @@ import (
 
 var metricRow = regexp.MustCompile("(?m)^\\| `(dcann_\\w+)` \\| (\\w+) \\| (.*) \\|$")
 
-// exportedMetric is a metric of a node. Each of its labels has the form "name value".
+// exportedMetric is a metric that a node exports. Each label has the form "name value".
 type exportedMetric struct {
 	name, kind, help string
 	labels           []string
 }
 
-// metricsOf returns the metrics of a node that has answered a request. Some metrics exist only after that.
+// metricsOf starts a node, sends it a request, and returns its metrics. Some metrics exist only after a request.
 func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	t.Helper()
 	n := runNode(t, nil)
@@ -65,7 +65,8 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 
 var metricDeclaration = regexp.MustCompile(`out\.(Gauge|Counter)\("(dcann_\w+)",\s+"([^"]*)"`)
 
-// declaredMetrics returns "kind: help" for each metric in this package's source. A node that is alone does not report all of them.
+// declaredMetrics returns "kind: help" for each metric in this package's source, because a standalone node does not report all of
+// them.
 func declaredMetrics(t *testing.T) map[string]string {
 	t.Helper()
 	declared := map[string]string{}
@@ -155,9 +156,9 @@ var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in limits.md with the constants of this package. Packages
-// api and serve have tests for the other rows. It also checks that a node has the metric of each budget from
-// its start. So an operator can set up an alert on it at once.
+// TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. Packages api and
+// serve have tests for the other rows. It also checks that each budget's metric exists from startup, so that an operator can set
+// up an alert on it at once.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/reference/limits.md")
@@ -209,7 +210,7 @@ func TestBudgetsTable(t *testing.T) {
 		}
 		for _, m := range metrics {
 			label := m[1] + " " + m[2] + " " + m[3]
-			if !have[m[1]] || m[2] != "" && m[2] != "status" && !have[label] { // the metric for a status exists only after such an answer
+			if !have[m[1]] || m[2] != "" && m[2] != "status" && !have[label] { // a status label appears only once that status is sent
 				t.Errorf("%s: a node has no metric %s", cells[0], m[0])
 			}
 		}
@@ -276,16 +277,16 @@ func TestMetricsOfSingleNode(t *testing.T) {
 	}
 }
 
-// offsetClock is this machine's clock with the wall clock put forward.
+// offsetClock is this machine's clock with an adjustable offset added to the wall time.
 type offsetClock struct {
 	clock.Machine
-	by atomic.Int64 // ns
+	by atomic.Int64 // offset in nanoseconds
 }
 
 func (c *offsetClock) Now() time.Time { return c.Machine.Now().Add(time.Duration(c.by.Load())) }
 
-// TestRegistryTimeAheadIsReported writes with a clock that is an hour ahead, and then sets the clock right. Registry time
-// stays ahead, and both /readyz and the metric say by how much.
+// The node writes with a clock that is an hour ahead, and the clock is then corrected. Registry time stays ahead, and both
+// /readyz and the metric report by how much.
 func TestRegistryTimeAheadIsReported(t *testing.T) {
 	t.Parallel()
 	var machine offsetClock
@@ -334,8 +335,7 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 	}
 }
 
-// TestForwardMetrics checks the metrics that count the writes which a node sent to the leader, and those
-// that failed.
+// Metrics count the writes that a node has forwarded to the leader, and the forwards that failed.
 func TestForwardMetrics(t *testing.T) {
 	t.Parallel()
 	got := samplesOf(t, func(out metric.Scrape) { raftMetrics(out, cluster.Status{Forwarded: 7, ForwardErrors: 2}) })

@@ -26,9 +26,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file has the life cycle of a node. Listeners, keys and the directory lock last as long as the Node. The rest is in
-// a session. A session is the node's open state database, Raft cluster and API server. The node replaces its session after
-// it has installed a snapshot, so at times it has none.
+// This file implements a node's life cycle. Listeners, keys and the directory lock last as long as the Node. Everything else is
+// in a session: the node's open state database, Raft cluster and API server. The node replaces its session after it has installed
+// a snapshot, so at times it has none.
 
 // raftDir is the directory of the Raft log under Config.Data. fsm.Dir manages the states beside it.
 const raftDir = "raft"
@@ -41,25 +41,25 @@ type Node struct {
 	public    *httpservice.Service    // the locked directory, and the public listener
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
 	logSigner *logsigner.Signer       // signs the transparency log; nil without a checkpoint key
-	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
-	transport http.RoundTripper       // for the witnesses of Config.Witnesses
+	witnesses *proof.Trust            // the witnesses from Config.Witnesses; nil if that is not set
+	transport http.RoundTripper       // for requests to the witnesses in Config.Witnesses
 	zone      *rootZone               // the signed list of all registries; nil if the node follows none
 	self      selfCheck               // whether clients would accept this registry's proofs
 	current   atomic.Pointer[session] // nil between sessions
 	waiting   atomic.Pointer[error]   // what the startup is waiting for, while there is no session
 
-	ca *pemfile.Watched[*tls.Config] // for outgoing connections; follows the file of Config.CA
+	ca *pemfile.Watched[*tls.Config] // for outgoing connections; reloaded when Config.CA changes
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
 	badSignatures atomic.Uint64 // committed commands whose signature did not verify
 
-	foundingRequests atomic.Int32 // calls of dcann cluster found that are under way
-	markerMissing    atomic.Bool  // the founding marker could not be written
-	hasOldData       atomic.Bool  // a reset has kept data aside, and they are not deleted yet
+	foundingRequests atomic.Int32 // dcann cluster found calls in progress
+	markerMissing    atomic.Bool  // the founding marker file could not be written
+	hasOldData       atomic.Bool  // data set aside by a reset has not been deleted yet
 
-	manualFounding bool // by Config.WaitsForFounding, or by Parts.CheckFounding
+	manualFounding bool // set by Config.WaitsForFounding or by Parts.CheckFounding
 
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
@@ -67,26 +67,24 @@ type Node struct {
 	runs        *lastbackup.Runs
 
 	descriptors   descriptors       // the process's limit of open files
-	admin         net.Listener      // nil if it is off
-	adminToken    string            // token for calls to admin; empty for a unix socket
+	admin         net.Listener      // the admin socket; nil if disabled
+	adminToken    string            // bearer token for the admin socket; empty for a unix socket
 	ready, broken chan struct{}     // see Ready and Broken
 	drain         httpservice.Drain // begins when Run is asked to stop
 	stopping      chan struct{}     // closed when Run stops accepting requests
-	reload        chan struct{}     // holds one request of Reload for the maintenance loop
+	reload        chan struct{}     // buffers one Reload request for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
 }
 
-// Open locks the data directory, opens its content and binds the listeners. Requests are answered only during
-// Run. version is the version of the software. ctx limits only the opening. The caller must close the node,
-// also after Run.
+// Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. version is the
+// version of the software. ctx limits only the opening. The caller must close the node, even after Run.
 //
-// In a cluster, and with Config.WaitsForFounding, Open does not open the state and the Raft log. Run opens them, because
-// it can answer health probes while it waits.
+// In a cluster, and with Config.WaitsForFounding, Open does not open the state and the Raft log. Run opens them, because it can
+// serve health probes while it waits.
 //
-// The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the
-// directory or an address, if the disk is nearly full, or if a certificate and its key do not belong
-// together.
+// The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
+// if the disk is nearly full, or if a certificate does not match its key.
 func Open(ctx context.Context, config Config, version string, log *slog.Logger) (*Node, error) {
 	config, err := config.complete()
 	if err != nil {
@@ -153,8 +151,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 
-	// A marker file shows that this registry has run before. A single node without data would
-	// found it a second time, so refuse to start. A node of a cluster waits for the other members instead.
+	// A marker file shows that this registry has run before. A single node without data would bootstrap it a second time, so
+	// refuse to start. A node of a cluster waits for the other members instead.
 	if markers := n.signsOfFounding(); len(markers) > 0 && !hasData && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markerAdvice(markers))
 	}
@@ -170,12 +168,12 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.manualFounding {
-		return nil // it may have to wait for the operator's call, which only Run answers
+		return nil // openSession may block on the operator's call, which only Run serves
 	}
 	return n.openSession(ctx)
 }
 
-// listen binds the public listener and the admin listener.
+// listen binds the public listener and the admin socket.
 func (n *Node) listen() (err error) {
 	if err := n.public.Listen(min(n.descriptors.public(), int(n.config.memoryBudgets().connections))); err != nil {
 		return err
@@ -201,8 +199,7 @@ func (n *Node) isFounder() bool {
 // URL returns the URL of the public listener, without a trailing slash.
 func (n *Node) URL() string { return n.public.URL() }
 
-// Admin returns the address of the operator's listener, "unix:<path>" or host:port, or "off" if there is
-// none.
+// AdminAddress returns the address of the admin socket: "unix:<path>", host:port, or "off" if there is none.
 func (n *Node) Admin() string {
 	if n.admin == nil {
 		return AdminOff
@@ -218,8 +215,8 @@ func (n *Node) Addresses() server.Addresses {
 	return server.Addresses{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}
 }
 
-// Ready returns a channel that is closed once the node answers and has a policy. If Run fails before that,
-// the channel stays open.
+// Ready returns a channel that is closed once the node serves requests and has a policy. If Run fails before that, the channel
+// stays open.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
 // Broken returns a channel that is closed when the state, the Raft log or the cluster fails permanently. Run then
@@ -274,9 +271,9 @@ func (n *Node) Close() error {
 	return n.closeErr
 }
 
-// Run answers requests until parent is done. It then fails /readyz, and serves on for Config.ShutdownDelay. After that it
-// accepts no new requests, gives the running ones Config.ShutdownGrace to end, and returns nil. It returns an error if the
-// node cannot go on. The process must then end, and may be started again. Run may be called only once.
+// Run serves requests until parent is done. It then makes /readyz fail, and keeps serving for Config.ShutdownDelay. After that it
+// accepts no new requests, waits up to Config.ShutdownGrace for in-flight requests, and returns nil. It returns an error if the
+// node fails; the process must then exit, and may be restarted. Run may be called only once.
 func (n *Node) Run(parent context.Context) error {
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
 	defer cancel(nil)

@@ -29,18 +29,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// patience bounds how long a test waits for something that must come.
+// waitTimeout limits how long a test waits for an expected event.
 const patience = testkit.Patience
 
-// running is a node that answers, and how to stop it.
+// running is a node that a test has started, with the means to stop it.
 type running struct {
 	*Node
 	stop  context.CancelFunc
 	ended chan error
 }
 
-// TestMain sets the umask, so that other users cannot write to the directories of the tests. A node refuses a
-// directory to which they can.
+// TestMain sets the umask so that other users cannot write to the tests' directories, which a node would refuse to use.
 func TestMain(m *testing.M) {
 	syscall.Umask(0o077)
 	os.Exit(m.Run())
@@ -196,7 +195,7 @@ func TestClientAndNode(t *testing.T) {
 		})
 	}()
 
-	// A batch is answered line by line, in order.
+	// The response to a batch has one line per operation, in order.
 	var got []registry.ID
 	if err := c.SubmitBatch(t.Context(), slices.Values(ops), func(l wire.BatchLine) error {
 		if l.Status != http.StatusCreated {
@@ -211,7 +210,7 @@ func TestClientAndNode(t *testing.T) {
 		t.Fatalf("%d answers, want those of %d operations in their order", len(got), many)
 	}
 
-	// Each write gives one event, which has the passport's subject but not its identifier.
+	// Each write produces one event, which contains the passport's subject hash but not its identifier.
 	subjects := map[wire.Subject]bool{}
 	for _, id := range ids {
 		subjects[wire.Subject(id.Subject())] = true
@@ -261,8 +260,7 @@ func TestClientAndNode(t *testing.T) {
 	}
 }
 
-// TestStopDoesNotWaitForStreams checks that a node which stops ends the streams of events. Without that, it
-// would have to wait up to wire.StreamLife for them.
+// A stopping node ends its event streams. Otherwise it would have to wait up to wire.StreamLife for them.
 func TestStopDoesNotWaitForStreams(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace = 10 * patience })
@@ -278,7 +276,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 	}
 }
 
-// TestStopFinishesRequestsInFlight checks that a node which stops still answers an operation that a client is sending.
+// A stopping node still completes an operation that a client is in the middle of sending.
 func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = patience, testkit.Address(t) }) // no other test takes the port
@@ -296,7 +294,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 	}
 
 	n.stop() // the handler has the request now, and waits for its body
-	for {    // the listener is closed first
+	for {    // wait until the listener has closed
 		probe, err := net.Dial("tcp", n.public.Connections().Addr().String())
 		if err != nil {
 			break
@@ -397,7 +395,7 @@ func TestTLSWithReload(t *testing.T) {
 func TestCloseWithoutRun(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Dev: true, MinFree: 1 << 20}
-	for range 2 { // the second finds what the first left
+	for range 2 { // the second round opens what the first left behind
 		n, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
@@ -416,13 +414,13 @@ func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	n.onStateBroken(errors.New("MANIFEST sync failed"))
 	<-n.Broken()
 	err := <-n.ended
-	n.ended <- nil // as expected
+	n.ended <- nil // the error is expected, so do not fail the cleanup
 	if err == nil || !strings.Contains(err.Error(), "cannot be written any more: MANIFEST sync failed") {
 		t.Errorf("Run returned %v, want the state's write error", err)
 	}
 }
 
-// Free space is logged only when it crosses the minimum of 10: here at 5, and at the first 30.
+// Free space is logged only when it crosses the minimum of 10: here at the reading 5, and at the first reading of 30.
 func TestDiskLog(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

@@ -9,10 +9,11 @@ import (
 	"github.com/dcann/dcann/node/internal/event"
 )
 
-// startGrace is how long a node that has just started may refuse requests before that is a warning.
+// startGrace is how long after startup a node's 503 responses are not logged as warnings.
 const startGrace = 10 * time.Second
 
-// markPlannedOutages keeps the 503s of a restart or a removal out of the log's warnings. Clients go on at another node.
+// markPlannedOutages keeps 503 responses from being logged as warnings while the node restarts or after it was removed. Clients
+// fail over to another node.
 func (n *Node) markPlannedOutages(next http.Handler) http.Handler {
 	started := time.Now()
 	isPlanned := func() bool { return n.drain.Begun() || n.isStarting(started) || n.isRemoved() }

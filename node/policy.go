@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file handles the policy: the signed document with a registry's country, limits and keys. It is stored in the
-// replicated state, and a node is not ready without it. At the first start a founding node proposes the first
-// policy through Raft. At every start the node checks its own settings against the stored policy. A policy is signed with
-// an accreditation key, the key with which the registry's authority also approves organisations.
+// This file handles the policy: the signed document with a registry's country, limits and keys. It is stored in the replicated
+// state, and a node is not ready without it. At the first start a founding node proposes the first policy through Raft. At every
+// start the node checks its own settings against the stored policy. A policy is signed with an accreditation key, which the
+// operator also uses to approve organisations.
 
 // AccreditationFile is the name of the key file that Config.Dev creates under Config.Data.
 const AccreditationFile = "accreditation.pem"
@@ -135,8 +135,8 @@ func checkAgainstPolicy(c Config, p *registry.Policy) error {
 		if err != nil {
 			return err
 		}
-		// The file may hold another version than the stored policy, since policies are updated. But two different policies
-		// with the same version belong to two registries.
+		// The file's version may differ from the stored policy's, since policies are updated. But two different policies with the
+		// same version must come from different registries.
 		conflicts := given.Version == p.Version && !reflect.DeepEqual(given, p)
 		if given.Country != p.Country || conflicts {
 			return invalid("the data under %s belong to another registry than the policy file %s: the stored policy is %s, "+

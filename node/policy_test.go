@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// signedPolicy writes a policy for country into a file and returns both.
+// signedPolicy writes a signed policy for country to a file, and returns the path and the policy.
 func signedPolicy(t *testing.T, country registry.Country) (path string, p *registry.Policy) {
 	t.Helper()
 	key := testkit.KeyOf(jws.ES256)
@@ -91,7 +91,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	}
 }
 
-// If a node finds another node's data and its settings also name another policy, the error says whose data they are. An
+// If a node starts on another node's data and its settings also name a different policy, the error names the data's owner. An
 // error about the policy would hide the real mistake.
 func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	t.Parallel()
@@ -110,7 +110,7 @@ func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	}
 }
 
-// A development node is refused if the accreditation key in its data directory is not the one in the stored policy.
+// A --dev node refuses to start if the accreditation key in its data directory is not listed in the stored policy.
 func TestWrongAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -145,14 +145,14 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	}
 }
 
-// A new registry takes its first policy from a file, or makes one in development mode. An empty want means success.
+// A new registry reads its first policy from a file, or generates one with --dev. An empty want means success.
 func TestFirstPolicy(t *testing.T) {
 	t.Parallel()
 	file, _ := signedPolicy(t, "fr")
 	for _, tt := range []struct {
 		name   string
 		config Config
-		want   string // in the message
+		want   string // expected substring of the error
 	}{
 		{"none", Config{}, "dcann policy new"},
 		{"file", Config{Policy: file}, ""},

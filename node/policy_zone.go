@@ -11,12 +11,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file checks a policy against the root zone. A policy is the signed document with a registry's settings and keys:
-// accreditation keys, which approve organisations, and checkpoint keys, which sign the transparency log. The root zone is
-// the signed list of all registries, and a board publishes it. Resolvers (verifying clients) trust only the keys that the
-// zone lists for a country, so a policy with other keys would make them reject every answer of this registry.
+// This file checks a new policy against the root zone. A policy lists a registry's accreditation keys, which approve
+// organisations, and its checkpoint keys, which sign the log. Resolvers trust only the keys that the root zone lists for a
+// country, so a policy with other keys would make them reject every response from this registry.
 
-// policyRefresh limits the refresh of the root zone that is tried before a policy is refused.
+// policyRefresh is the timeout for refreshing the root zone before a policy is rejected.
 const policyRefresh = 5 * time.Second
 
 // checkNextPolicy refuses a new policy that disagrees with the root zone. The error's kind is Forbidden, or
@@ -74,8 +73,8 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkWithdrawn checks that p keeps no accreditation key of the policy in force that c, the country's entry in the root zone,
-// lacks. The board has usually removed such a key, perhaps after a theft, so the advice must not be to add it again.
+// checkWithdrawn returns an error if p keeps an accreditation key from inForce that is missing from c, the country's entry in the
+// root zone. The board has usually removed such a key, perhaps after a theft, so the error must not advise adding it again.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

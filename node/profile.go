@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// essentialSettings decide whether clients accept a leader's proofs, so a difference between voters is a warning. A difference
-// in any other setting may be intended, and is a note.
+// essentialSettings determine whether clients accept a leader's proofs, so voters that differ in one cause a warning. A
+// difference in any other setting may be intended, and causes only a note.
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.
@@ -41,13 +41,14 @@ func (n *Node) profile() peerrpc.Profile {
 	return p
 }
 
-// sharedSettings returns the values in use of the settings that voters usually share. The key and the witnesses count by their
-// content. Different roots of one zone are equally good. No value is secret.
+// sharedSettings returns the effective values of the settings that voters usually share. The checkpoint key and the witnesses are
+// represented by their public keys, not their paths. zone-root is only reported as set, because any root file of a zone is
+// equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
 	settings := settingtag.Shared(c)
 
-	// These values are computed, or have a form of their own.
+	// These values are computed, or need special formatting.
 	scrubEvery, _, eraseWithin := c.scrubTimes()
 	settings["scrub-every"] = scrubEvery.String()
 	settings["erase-within"] = eraseWithin.String()
@@ -57,7 +58,7 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
-		settings["erase-within"] += " (with scrub-every alone)" // which has the tables rewritten more often
+		settings["erase-within"] += " (with scrub-every alone)" // that combination rewrites the tables more often
 	}
 	if n.logSigner != nil {
 		settings["checkpoint-key"] = string(n.logSigner.Key.Public().Multikey())
@@ -73,7 +74,7 @@ func (n *Node) sharedSettings() map[string]string {
 	return settings
 }
 
-// addProfiles adds what the members' profiles show to an overview.
+// addProfiles adds the releases, certificates, warnings and setting mismatches from the members' profiles to o.
 func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	o.Certificates = map[string]wire.NodeCertificate{}
 	for i, member := range o.Nodes {
@@ -99,8 +100,8 @@ func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	addUnevenWithholding(o, profiles)
 }
 
-// addUnevenWithholding warns unless all members withhold the same organisations. Replicas count too, since
-// each of them answers searches.
+// addUnevenWithholding warns if the withhold setting differs between members. That includes replicas, since they also serve
+// searches.
 func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	var others []string
 	for _, member := range o.Nodes {
@@ -116,7 +117,8 @@ func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.Profile)
 	}
 }
 
-// addStaleLists warns of each member whose setting node does not list the voters. Members with the same mistakes share a warning.
+// addStaleLists warns about each member whose 'node' setting does not match the current voters. Members with the same mistakes
+// share a warning.
 func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	if o.Node != o.Leader {
 		return // only the leader is sure to know the voters
@@ -142,11 +144,11 @@ func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	}
 }
 
-// listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
-// joining, as after the loss of its disk.
+// listMistakes describes how listed differs from the voters among members, or returns "". listed may include a member that is
+// still joining, for example after losing its disk.
 func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string, listsNonVoter bool) {
 	if len(listed) == 0 {
-		return "", false // the node runs alone, or its list is not known
+		return "", false // the node is standalone, or its list is unknown
 	}
 
 	unmatched := map[string]string{}
@@ -173,16 +175,16 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string
 		mistakes = append(mistakes, name+" is not a voter")
 	}
 
-	// A machine that is rebuilt from such settings has no founding marker, and no peer to ask.
+	// A machine rebuilt from these settings would have no founding marker file, and no peer to query.
 	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
 		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could bootstrap a second registry on a new machine")
 	}
 	return strings.Join(mistakes, "; "), len(unmatched) > 0
 }
 
-// addDifferences names each setting in which the voters differ, with their values.
+// addDifferences reports each setting in which the voters differ, with their values.
 func addDifferences(o *wire.Overview, profiles map[string]peerrpc.Profile) {
-	voters := map[string]map[string][]string{} // by setting and value
+	voters := map[string]map[string][]string{} // voters' names, by setting and value
 	for _, member := range o.Nodes {
 		if !member.Voter {
 			continue

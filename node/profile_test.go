@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A node's configured list of nodes must have every voter at its right address. It may have a node that is still joining,
+// A node's configured node list must contain every voter with its correct address. It may contain a node that is still joining,
 // but no replica or unknown node. An empty want means no mistake.
 func TestProfileListMistakes(t *testing.T) {
 	t.Parallel()
@@ -42,7 +42,7 @@ func TestProfileListMistakes(t *testing.T) {
 	}
 }
 
-// A profile is the settings that a node reports. Differences between voters give a warning (log-host) or a note
+// A profile holds the settings that a node reports. Differences between voters cause a warning (log-host) or a note
 // (election-timeout, by default 500 ms). Replicas are not compared, and the voter "old" reports no profile.
 func TestProfileDifferences(t *testing.T) {
 	t.Parallel()
@@ -67,8 +67,8 @@ func TestProfileDifferences(t *testing.T) {
 	}
 }
 
-// Voters compare their shared settings as text, so another form would show as a difference during a rolling upgrade. These are
-// the texts of release 0.20.0. Later settings need no entry.
+// Voters compare their shared settings as strings, so a format change would show as a difference during a rolling upgrade. These
+// are the strings of release 0.20.0. Settings added later need no entry.
 func TestSharedSettingsKeepTheirText(t *testing.T) {
 	t.Parallel()
 	defaults := map[string]string{

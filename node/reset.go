@@ -1,6 +1,6 @@
 package node
 
-// This file empties a stopped node. Its data move into a subdirectory, because the data directory may be a mount point.
+// This file resets a stopped node. Its data is moved into a subdirectory, because the data directory itself may be a mount point.
 
 import (
 	"errors"
@@ -25,30 +25,31 @@ import (
 )
 
 const (
-	// resettingDir collects the data during a reset. While it exists, the files beside it are incomplete.
+	// resettingDir is the staging directory for a reset. While it exists, the rest of the data directory is incomplete.
 	resettingDir = "resetting"
 
-	// oldDataLayout is the time layout of the name that resettingDir gets at the end.
+	// oldDataLayout is the time layout for the name to which resettingDir is renamed when the reset completes.
 	oldDataLayout = "old-data-20060102T150405Z"
 
-	// deletingSuffix marks old data that are partly deleted, and must not be put back.
+	// deletingSuffix is appended to an old-data directory before it is deleted, so that nobody restores a partly deleted one.
 	deletingSuffix = ".deleting"
 )
 
 var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$`)
 
-// Reset empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a
-// new subdirectory of Config.Data, and returns the path of that. The path is empty if the node had no data. Keys and other
-// files stay. A node that had data never founds a registry again.
+// Reset empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a new
+// subdirectory of Config.Data, and returns that subdirectory's path, or "" if the node had no data. Keys and other files are left
+// in place. A node that had data never bootstraps a registry again.
 //
-// After a crash, nothing uses the directory until Reset is repeated. The error's kind is Unavailable if the node runs.
+// If Reset is interrupted, the directory is unusable until Reset is repeated. The error's kind is Unavailable if the node is
+// running.
 func Reset(config Config) (oldData string, err error) {
 	config, err = config.complete()
 	if err != nil {
 		return "", err
 	}
 	if _, err := os.Stat(config.Data); errors.Is(err, fs.ErrNotExist) {
-		return "", nil // if root created the directory, the node could not write to it
+		return "", nil // do not create it: if root did, the node could not write to it
 	}
 
 	// Unlike lockOffline, this needs no free space: a full disk is one reason to empty a node.
@@ -85,13 +86,13 @@ func resetLocked(config Config) (oldData string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("the reset did not finish, and has deleted nothing: %w: correct that, and repeat the command", err)
 	}
-	if onlyWaited { // an empty log and state are not worth a warning
+	if onlyWaited { // an empty Raft log and state are not worth keeping and warning about
 		return "", deleteOldData(oldData)
 	}
 	return oldData, nil
 }
 
-// movesAtReset reports whether a name in the data directory is the Raft log, a state, or a record about them.
+// movesAtReset reports whether Reset moves this entry of the data directory: the Raft log, a state, or metadata about them.
 func movesAtReset(name string) bool {
 	switch name {
 	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.RunsFile:
@@ -115,7 +116,7 @@ func moveAside(data string, names []string) (string, error) {
 		return "", err
 	}
 
-	for at := time.Now().UTC(); ; at = at.Add(time.Second) { // an earlier reset may have this second's name
+	for at := time.Now().UTC(); ; at = at.Add(time.Second) { // an earlier reset may have used this timestamp
 		path := filepath.Join(data, at.Format(oldDataLayout))
 		if _, err := os.Lstat(path); err != nil {
 			return path, durable.Rename(staging, path)
@@ -131,8 +132,8 @@ func checkResetFinished(data string) error {
 	return nil
 }
 
-// PurgeOldData deletes the subdirectories that Reset has made, and returns their paths. It touches nothing else, so the node
-// may be running. If there is something to delete, it first calls check, which can refuse.
+// PurgeOldData deletes the old-data subdirectories that Reset has created, and returns their paths. It touches nothing else, so
+// the node may be running. If there is something to delete, it first calls check, and aborts if that returns an error.
 func PurgeOldData(config Config, check func() error) (deleted []string, err error) {
 	config, err = config.complete()
 	if err != nil {
@@ -195,8 +196,8 @@ func (n *Node) lookForOldData() {
 	}
 }
 
-// keepsOldData reports whether the old data are still there. None can appear while the node runs, so a node without them does
-// not read its disk here.
+// keepsOldData reports whether data set aside by a reset still exists. No such data can appear while the node runs, so once it is
+// gone, this method does not read the disk.
 func (n *Node) keepsOldData() bool {
 	if n.hasOldData.Load() {
 		n.lookForOldData()

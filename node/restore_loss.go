@@ -1,7 +1,7 @@
 package node
 
-// This file tells dcann cluster status what a restore or a recovery has lost. The registry cannot know that itself. But its
-// witnesses still serve the last checkpoint that they have cosigned of the log that ended.
+// This file reports, for dcann cluster status, how many log entries a restore or a recovery has lost. The registry cannot know
+// that itself, but its witnesses still serve the last checkpoint that they cosigned for the previous timeline's log.
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// restoreLoss asks the witnesses about the last log that has ended. It returns nil if there is no such log.
+// restoreLoss queries the witnesses about the previous timeline's log. It returns nil if there is no such log.
 func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.RestoreLoss {
 	former := store.Log().Former()
 	if len(former) == 0 {
@@ -23,7 +23,7 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	}
 	last, err := proof.ParseCheckpoint(former[len(former)-1])
 	if err != nil {
-		return nil // the store has parsed it before
+		return nil // cannot happen: the store has already parsed it
 	}
 
 	loss := &wire.RestoreLoss{Log: last.Origin}
@@ -32,7 +32,7 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 		return loss
 	}
 	witness, seen := longestCosigned(ctx, trust.Witnesses(last.Origin), transport, last.Origin)
-	if seen.Size < last.Size { // no witness has answered, or all had fallen behind
+	if seen.Size < last.Size { // no witness responded, or all had fallen behind
 		return loss
 	}
 
@@ -40,15 +40,15 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	loss.Lost = new(int64(0))
 	if store.Log().Holds(seen.Size, seen.Root) != nil {
 		timelines := store.Timelines()
-		_, epoch := proof.SplitOrigin(last.Origin) // 0 in the first log
-		shared, _, _ := timelines.Shared(cmp.Or(epoch, timelines[0].Epoch))
+		_, timelineNumber := proof.SplitOrigin(last.Origin) // 0 for the first timeline's log
+		shared, _, _ := timelines.Shared(cmp.Or(timelineNumber, timelines[0].Epoch))
 		*loss.Lost = max(0, seen.Size-max(int64(shared), last.Size))
 	}
 	return loss
 }
 
-// longestCosigned returns the largest checkpoint of a log that a witness shows with its own cosignature, and that witness's name.
-// The size is 0 if none does.
+// longestCosigned queries the witnesses, and returns the largest checkpoint of origin that a witness serves with its own
+// cosignature, and that witness's name. The size is 0 if there is none.
 func longestCosigned(ctx context.Context, witnesses []proof.Witness, transport http.RoundTripper,
 	origin string) (name string, longest proof.Checkpoint) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

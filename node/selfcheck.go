@@ -17,10 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file lets a node verify its own registry as a resolver (a verifying client) would. A resolver accepts an answer
-// only with a proof against a checkpoint, the signed head of the registry's transparency log. Enough witnesses (outside
-// servers) must have cosigned that checkpoint. The keys to trust (a proof.Trust) come from the root zone, which is the
-// signed list of all registries, or else from the operator's witnesses file.
+// This file lets a node verify its own registry as a resolver would. A resolver accepts a response only with a proof against a
+// checkpoint that a quorum of witnesses has cosigned. The keys to trust (a proof.Trust) come from the root zone, or else from the
+// operator's witnesses file.
 
 // selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and dcann cluster
 // status.
@@ -45,10 +44,11 @@ func (c *checkedProof) validFor(published *state.Publication, trust *proof.Trust
 	return c.published == published && c.trust == trust
 }
 
-// checksItself reports whether the node knows what clients require of its proofs, from a root zone or a witnesses file.
+// checksItself reports whether the self-check is possible. It needs a root zone or a witnesses file, which say what clients
+// require of proofs.
 func (n *Node) checksItself() bool { return n.zone != nil || n.witnesses != nil }
 
-// selfCheckError returns the reason why resolvers would reject this registry's answers, or nil.
+// selfCheckError returns the reason why resolvers would reject this registry's responses, or nil.
 func (n *Node) selfCheckError(s *session) error {
 	if err := n.checkProof(s); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		// If checkProof fails, skip the probe. It would fail too, but with a vaguer reason, and its stored error would
 		// outlast the cause until the next tick.
 		if provable {
-			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached answers of witnesses
+			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached witness responses
 			_, _, err = r.Inspect(ctx, n.Country())
 			r.Close()
 		}
@@ -153,10 +153,10 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 	}
 }
 
-// outsideRetry is how soon probeFromOutside repeats a failed probe, so that its warning ends with the fault.
+// outsideRetry is how soon probeFromOutside retries a failed probe, so that its warning clears soon after the fault does.
 const outsideRetry = 10 * time.Second
 
-// addLogStatus adds the registry's warnings and the silent witnesses to the leader's overview.
+// addLogStatus adds the registry's warnings, and the witnesses that have not cosigned, to the leader's overview.
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	checks := n.registryChecks(s)
 	o.Warnings = append(o.Warnings, checks.ForOperator(readiness.Warn)...)
@@ -171,14 +171,14 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
 	}
 
-	// This is no warning, because cluster status --check must pass between the last restart of an upgrade and cluster upgrade.
+	// This is only a note, because cluster status --check must pass after an upgrade's last restart and before cluster upgrade.
 	if note := lowClusterVersion(*o); note != "" && s.store.Policy() != nil {
 		o.Notes = append(o.Notes, note)
 	}
 }
 
-// lowClusterVersion says that all members could run a higher cluster version, as after the restore of an older backup. It returns ""
-// otherwise, and unless o is the view of a leader that has heard from all members.
+// lowClusterVersion returns a message if all members support a higher cluster version, as after restoring an older backup. It
+// returns "" if they do not, or if o does not come from a leader that has heard from all members.
 func lowClusterVersion(o wire.Overview) string {
 	supported := uint32(state.MaxClusterVersion)
 	for _, member := range o.Nodes {
@@ -190,7 +190,8 @@ func lowClusterVersion(o wire.Overview) string {
 	return fmt.Sprintf("the cluster version is %d, but all members support %d: run dcann cluster upgrade", o.ClusterVersion, supported)
 }
 
-// clusterVersionWarning is lowClusterVersion for this node's own view. A registry without a policy is still being founded.
+// clusterVersionWarning returns lowClusterVersion for this node's own view, or "" while the registry is being bootstrapped and
+// has no policy.
 func clusterVersionWarning(s *session) string {
 	if s.store.ClusterVersion() >= state.MaxClusterVersion || s.store.Policy() == nil {
 		return ""

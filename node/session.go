@@ -49,13 +49,13 @@ type session struct {
 	api      *api.Server
 	explored *resolver.Resolver // resolves records for the explorer, a web page for lookups
 	metrics  *prometheus.Registry
-	handlers httpservice.Handlers // running handlers that use the fields above
+	handlers httpservice.Handlers // tracks the running handlers that use the fields above
 	ended    context.Context      // done once the session begins to close
 	end      context.CancelFunc
 }
 
-// openSession opens the data under Config.Data and makes the result the current session. In a cluster it blocks
-// until this node has founded or joined the cluster, or until ctx is done.
+// openSession opens the data under Config.Data and makes the result the current session. In a cluster it blocks until this node
+// has bootstrapped or joined the cluster, or until ctx is done.
 func (n *Node) openSession(ctx context.Context) (err error) {
 	n.waiting.Store(nil)
 	s := &session{metrics: prometheus.NewRegistry()}
@@ -71,7 +71,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("cannot open the state under %s: %w", data, err)
 	}
-	// Create the Raft log's directory first: checkData treats a state without that directory as a lost log.
+	// Create the Raft log's directory first: checkData treats a state without that directory as having lost its Raft log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
 		if err := restrictDir(dir); err != nil {
 			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
@@ -135,7 +135,7 @@ func (n *Node) onStateBroken(err error) {
 	s.cluster.Fail(fmt.Errorf("the files of the state database cannot be written any more: %w", err))
 }
 
-// clusterConfig returns Config.cluster with the parts that need the running node. empty says that the node has no state.
+// clusterConfig extends Config.cluster with the fields that need the running node. empty is true if the node has no state.
 func (n *Node) clusterConfig(empty bool) cluster.Config {
 	var links peerrpc.Network
 	if n.mesh != nil {
@@ -155,9 +155,9 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
-	// A marker file shows that this registry has run before. A node without data then waits for
-	// a member, and founds no second registry. Its log line says what to do if no member is left.
-	// That advice does not fit a node with data, such as a restored one that waits for the others.
+	// A marker file shows that this registry has run before. A node without data then waits for another member instead of
+	// bootstrapping a second registry, and logs what to do if no member is left. That advice does not apply to a node with data,
+	// such as a restored one that waits for the others.
 	markers := n.signsOfFounding()
 	c.Founded = len(markers) > 0
 	log := n.log
@@ -189,7 +189,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, Unprovable: s.cluster.BehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
-			return cmp.Or(n.witnesses, inZone) // a trust file replaces the operator's own file, if there is one
+			return cmp.Or(n.witnesses, inZone) // prefer the operator's witnesses file to the root zone's list
 		},
 		NextCheckpointKey: func() string { return n.nextCheckpointKey(s.store.Log()) },
 
@@ -250,7 +250,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 			announce()
 		case ctx.Err() != nil:
 			return nil // stopped before it was ready
-		case s.cluster.Err() == nil: // a failure of the cluster is left to endSession
+		case s.cluster.Err() == nil: // endSession handles a cluster failure
 			return err
 		}
 
@@ -265,8 +265,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 	}
 }
 
-// announceReady writes the marker file which records that the registry was founded, and closes the channel of Ready. It
-// must run only once.
+// announceReady writes the founding marker file, logs "ready", and closes the Ready channel. It must run only once.
 func (n *Node) announceReady() {
 	if err := n.foundingMarkers().Write(markerText); err != nil && n.isFounder() && !n.config.WaitsForFounding() {
 		n.markerMissing.Store(true)
@@ -277,7 +276,7 @@ func (n *Node) announceReady() {
 	close(n.ready)
 }
 
-// endSession handles a session whose cluster has stopped. It closes the session if the next one can continue.
+// endSession handles a session whose cluster has stopped. If the node can continue with a new session, it closes this one.
 // Otherwise it marks the node as broken and returns the cause.
 func (n *Node) endSession(s *session) error {
 	switch err := s.cluster.Err(); {
@@ -300,8 +299,8 @@ func (n *Node) endSession(s *session) error {
 	return s.close()
 }
 
-// publicHandler serves public requests with the current session. Between sessions, it answers the liveness probe
-// itself and refuses other requests with the reason.
+// publicHandler serves public requests with the current session. Between sessions, it serves the liveness probe itself, and
+// rejects other requests with the reason.
 func (n *Node) publicHandler() http.Handler {
 	return n.inSession(func(s *session) http.Handler { return s.api.Handler() }, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
@@ -312,13 +311,13 @@ func (n *Node) publicHandler() http.Handler {
 
 		switch r.URL.Path {
 		case wire.PathReady, wire.PathMetrics:
-			requestlog.Skip(w) // monitors keep asking while the node waits to join
+			requestlog.Skip(w) // monitors keep polling while the node waits to join
 		default:
 			requestlog.SetReason(w, "not ready")
 		}
 
 		why := wire.ProblemOf(n.whyNoSession()).Err() // without the private details
-		// All public answers have this header. Without it, a browser would hide the reason.
+		// All public responses have this header. Without it, a browser would hide the reason from the page.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
 		if r.URL.Path == wire.PathReady && readiness.Requested(r) {
@@ -350,7 +349,7 @@ func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.
 			return
 		}
 
-		// Health probes ask about this moment, so they keep the zero deadline, which has already passed.
+		// Health probes must not wait, so they keep the zero deadline, which has already passed.
 		var deadline time.Time
 		if r.URL.Path != wire.PathLive && r.URL.Path != wire.PathReady {
 			deadline = time.Now().Add(openingWait)
@@ -402,7 +401,8 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = errtext.Full(err)
 
-	// Without a session, nothing parses a request of DID Resolution. So the client gets the results of both functions.
+	// Without a session, the DID request is not parsed to tell resolution from dereferencing. So include the error result for
+	// both.
 	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
 		whole.Resolution = lookup.ResolutionProblem(p)

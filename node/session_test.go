@@ -13,15 +13,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A session is the time for which a node has its data open. Without one, a request waits for up to openingWait. Probes do
-// not wait, and no request does if the node itself waits for other nodes. The stub handlers answer 200 in a session and 503
-// outside; status 0 means that neither ran.
+// While a node has no session (its data is not open), a request waits for up to openingWait. Probes do not wait, and no request
+// waits while the node itself is waiting for other nodes. The stub handlers respond 200 in a session and 503 without one; status
+// 0 means that neither ran.
 func TestRequestsWaitForASession(t *testing.T) {
 	t.Parallel()
 	others := errors.New("the other nodes")
 	for _, tt := range []struct {
 		name, path string
-		meanwhile  func(n *Node, leave context.CancelFunc) // a second after the request came
+		meanwhile  func(n *Node, leave context.CancelFunc) // runs one second after the request arrives
 		waits      *error
 		status     int
 		after      time.Duration
@@ -74,8 +74,7 @@ func TestRequestsWaitForASession(t *testing.T) {
 	}
 }
 
-// TestNodeIsAliveWhileReopeningItsData checks that the service manager does not end a node that opens a
-// large state between two sessions.
+// The service manager must not kill a node that is reopening a large state between two sessions.
 func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
@@ -96,7 +95,8 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	}
 }
 
-// A stock DID client reads only the metadata, so it would take a bare problem for a document without keys.
+// A generic DID client looks for errors only in the metadata, so it would mistake a bare problem document for a DID document
+// without keys.
 func TestResolutionWithoutSessionHasErrorInItsMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)

@@ -26,14 +26,14 @@ func openIdleConnections(t *testing.T, address string, count int) {
 	}
 }
 
-// The followers elect a new leader while idle connections without a certificate ("strangers") fill their node ports.
-// They need those ports to ask each other for votes.
+// The followers elect a new leader while idle connections without a certificate ("strangers") fill their peer ports. They need
+// those ports to request each other's votes.
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(*Config) {}, func(n *Node) {
 		// Reopen each node's port with a handshake timeout of an hour.
 		config := n.peerConfig()
-		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // strangers do not leave by themselves
+		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // so idle connections never time out
 		_ = n.mesh.Close()
 		var err error
 		if n.mesh, err = peer.Open(config); err != nil {

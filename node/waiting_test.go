@@ -16,8 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newcomerConfig returns the configuration of a node that waits to join a registry, none of whose nodes
-// answers.
+// newcomerConfig returns the configuration of a node that waits to join a registry whose nodes are all unreachable.
 func newcomerConfig(t *testing.T) Config {
 	t.Helper()
 	c := Config{
@@ -28,8 +27,8 @@ func newcomerConfig(t *testing.T) Config {
 	return c
 }
 
-// A node that waits to join responds to probes, also after a restart. Its first run leaves an empty log. If it took
-// that for a member's log, it would wait for the others before it served even /livez.
+// A node that waits to join responds to probes, even after a restart. Its first run leaves an empty Raft log. If it mistook that
+// for a member's Raft log, it would wait for the other nodes before it served even /livez.
 func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)

@@ -18,10 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file connects the node to its witnesses. The registry signs checkpoints, the heads of its transparency log. A
-// witness is an outside server that cosigns a checkpoint if it extends the earlier ones, so that the registry cannot show
-// different logs to different clients. The list of witnesses (a proof.Trust) comes from a file, from the root zone,
-// which is the signed list of all registries, or from both.
+// This file connects the node to its witnesses. A witness is an outside server that cosigns a checkpoint if it extends the
+// earlier ones, so that the registry cannot show different logs to different clients. The list of witnesses (a proof.Trust) comes
+// from a file, from the root zone, or from both.
 
 // openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
 // witnesses and the root zone. Each of them is optional.
@@ -51,8 +50,9 @@ func (n *Node) openSigners(ctx context.Context) error {
 	return err
 }
 
-// witnessesOf implements cluster.Config.Witnesses. The clients of the file in Config.Witnesses and those of the root zone each
-// require their own quorum, so a registry with both collects both. It depends only on the first (see logsigner.Round.Wait).
+// witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require its quorum, and clients
+// that use the root zone require the zone's. So a registry with both collects both, but depends only on the file's quorum (see
+// logsigner.Round.Wait).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {

@@ -8,15 +8,15 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// inheritAccess gives the draft the owner, group and mode of the file at path, if that exists, so that its readers keep their access.
-// It does as much as this user and the file system allow, and never opens the file to another group.
+// inheritAccess gives the draft the owner, group and mode of the file at path, if it exists, so that the file's readers keep
+// their access. It copies as much as this user and the file system allow, and never grants access to a different group.
 func (d *Draft) inheritAccess(path string) {
 	old, err := os.Stat(path)
 	if err != nil || !old.Mode().IsRegular() {
 		return
 	}
 
-	// In a directory such as /tmp, anybody could have made the target, in order to read what root writes there.
+	// In a sticky directory such as /tmp, any user could have planted the target in order to read what root writes there.
 	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil || dir.Mode()&fs.ModeSticky != 0 && fileowner.Of(old) != os.Geteuid() && fileowner.Of(old) != fileowner.Of(dir) {
 		return

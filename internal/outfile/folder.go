@@ -11,20 +11,20 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// NameError says that a directory does not take a file of some name. It may take others.
+// NameError reports that a file could not be created under the requested name. Other names in the same directory may still work.
 type NameError struct{ error }
 
 func (e NameError) Unwrap() error { return e.error }
 
-// Folder takes many downloads below a directory that no link may leave. It is safe for concurrent use.
+// Folder saves downloads under one root directory, which symbolic links cannot escape. It is safe for concurrent use.
 type Folder struct {
 	*os.Root
 
-	naming sync.Mutex // held from finding a name free until taking it: a file system may treat two names as equal
+	naming sync.Mutex // makes check-then-rename atomic; a file system may treat two different names as equal
 }
 
-// Save is the function Save, with Refuse or Replace. It waits for the disk only if it replaces a file: the source still has
-// a new one, and after a power failure a repeat finds what differs.
+// Save is like the package's Save function, but supports only Refuse and Replace. It syncs only with Replace: a new file that is
+// lost in a power failure can be downloaded again, and repeating the download finds the files that differ.
 func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

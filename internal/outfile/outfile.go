@@ -1,7 +1,7 @@
-// Package outfile writes the copies, backups, exports and downloads of commands. Each is written beside its target, synced
-// and checked, and only then takes the name. So nothing good is replaced by something unchecked.
+// Package outfile writes the output files of commands: copies, backups, exports and downloads. Each is written to a temporary
+// file beside its target, synced and checked, and only then renamed. So an unchecked file never replaces a good one.
 //
-// The caller knows the format, and supplies the check. This package decides nothing about content.
+// The caller knows the format, and supplies the check. This package never inspects the content.
 package outfile
 
 import (
@@ -20,39 +20,39 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// Existing says what becomes of a file that has the target's name.
+// IfExists says what to do if the target file already exists.
 type Existing int
 
 // The choices for an existing file.
 const (
-	Refuse   Existing = iota // it stays, and Commit fails with fs.ErrExist
-	Replace                  // it is lost, and the new file takes its owner and mode
-	Keep                     // it keeps its name, and the new file gets Verdict.Time in its own
-	SetAside                 // it gets Verdict.Time in its name
+	Refuse   Existing = iota // keep the old file; Commit fails with fs.ErrExist
+	Replace                  // overwrite the old file; the new file inherits its owner and mode
+	Keep                     // keep the old file; add Verdict.Time to the new file's name
+	SetAside                 // rename the old file, adding Verdict.Time to its name
 )
 
-// Verdict is the result of a check that a draft has passed.
+// Verdict is the result of a successful Check. It tells Commit what to do if the target already exists.
 type Verdict struct {
 	Existing Existing
 	Time     time.Time
 }
 
-// Check judges a finished draft, which it can read at path. After an error, no file changes.
+// Check validates the finished draft at path. If it returns an error, Commit changes no file.
 type Check func(path string) (Verdict, error)
 
-// Streamed is the Check for content that was verified while it was written. err is the result of that.
+// AlreadyVerified returns a Check for content that was verified while it was written. err is the result of that verification.
 func Streamed(err error, existing Existing) Check {
 	return func(string) (Verdict, error) { return Verdict{Existing: existing}, err }
 }
 
-// Draft is a file that does not have its name yet. It is not safe for concurrent use.
+// Draft is a temporary file that Commit renames to its target. It is not safe for concurrent use.
 type Draft struct {
 	file   *os.File
 	target string
 	failed error // the first failed write
 }
 
-// Begin creates a draft beside target, with mode 0600. The caller calls Discard. A crash leaves a file named .new-….
+// NewDraft creates a draft beside target, with mode 0600. The caller must call Discard. A crash leaves a file named .new-….
 func Begin(target string) (*Draft, error) {
 	file, err := os.OpenFile(beside(target), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -61,7 +61,8 @@ func Begin(target string) (*Draft, error) {
 	return Adopt(file, target), nil
 }
 
-// Adopt makes a draft of an open file in the directory of target, for a caller that locks or resumes its drafts.
+// DraftFromFile wraps an open file in target's directory as a Draft. Use it if the caller locks or resumes the temporary file
+// itself.
 func Adopt(file *os.File, target string) *Draft { return &Draft{file: file, target: target} }
 
 func beside(target string) string { return filepath.Join(filepath.Dir(target), ".new-"+rand.Text()) }
@@ -80,7 +81,8 @@ func (d *Draft) Discard() {
 	hostfs.Remove(d.file.Name())
 }
 
-// Commit syncs, closes and checks the draft, and gives it its name. With Keep or SetAside, it returns the name with the time.
+// Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth or SetAside, it returns the timestamped
+// name that the new or the old file got.
 func (d *Draft) Commit(check Check) (dated string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
@@ -102,7 +104,7 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 	return dated, durable.Rename(d.file.Name(), d.target)
 }
 
-// finish closes the draft, and decides whether it may get a name. unsynced is the error of its sync.
+// finish closes the draft and, unless a write, the sync or the close failed, runs check. unsynced is the error from the sync.
 func (d *Draft) finish(check Check, unsynced error) (Verdict, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return Verdict{}, fmt.Errorf("write %s: %w", d.target, err)
@@ -110,7 +112,8 @@ func (d *Draft) finish(check Check, unsynced error) (Verdict, error) {
 	return check(d.file.Name())
 }
 
-// Save writes content to target. content verifies itself: it must fail before its end if it is not whole.
+// Save writes content to target. The reader must verify the data itself, and return an error instead of io.EOF if it is
+// incomplete.
 func Save(target string, content io.Reader, existing Existing) error {
 	d, err := Begin(target)
 	if err != nil {
@@ -137,7 +140,7 @@ func Rewrite(path string, content []byte) error {
 	return Save(path, bytes.NewReader(content), Replace)
 }
 
-// RenameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.
+// RenameNoReplace renames a file, but fails with fs.ErrExist if to exists. This is atomic if the file system supports hard links.
 func RenameToNew(from, to string) error {
 	if os.Link(from, to) == nil {
 		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
@@ -151,7 +154,7 @@ func RenameToNew(from, to string) error {
 	return durable.Rename(from, to)
 }
 
-// renameToDated gives a file a free name that is target with a time before its extension.
+// renameToDated renames from to target with t inserted before the extension, and adds a counter if that name is taken.
 func renameToDated(from, target string, t time.Time) (string, error) {
 	extension := filepath.Ext(target)
 	stem := strings.TrimSuffix(target, extension) + t.UTC().Format(".20060102T150405Z")

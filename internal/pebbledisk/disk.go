@@ -1,5 +1,5 @@
-// Package pebbledisk lets a Pebble store outlast a full or failing disk. It wraps Pebble's file system, and tracks its errors.
-// A node's state and an auditor's state both use it. Start reading at retry.go.
+// Package pebbledisk lets a Pebble store survive a full or failing disk. It wraps Pebble's file system, and tracks its errors.
+// The state stores of nodes and auditors both use it. Start reading at retry.go.
 package pebbledisk
 
 import (
@@ -69,7 +69,7 @@ func (d *Disk) Configure(o *pebble.Options) {
 	}
 }
 
-// Damage returns an error that names the first file that a read has found damaged, or nil.
+// Damage returns an error that names the first corrupt file found by a read, or nil.
 func (d *Disk) Damage() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -100,7 +100,6 @@ func (d *Disk) fail(err error) {
 	}
 }
 
-// recordDamage records that a read found a damaged file.
 func (d *Disk) recordDamage(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

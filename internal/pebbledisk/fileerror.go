@@ -14,7 +14,6 @@ func PlainError(err error) error {
 	return &fileError{err}
 }
 
-// Error implements error.
 func (e *fileError) Error() string {
 	var lines []string
 	for line := range strings.Lines(e.err.Error()) {
@@ -26,5 +25,4 @@ func (e *fileError) Error() string {
 	return strings.Join(lines, "; ")
 }
 
-// Unwrap returns Pebble's error.
 func (e *fileError) Unwrap() error { return e.err }

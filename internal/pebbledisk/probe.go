@@ -1,7 +1,8 @@
 package pebbledisk
 
-// This file finds the end of a disk error that no flush clears. Pebble also reports errors from compactions and from reading
-// table statistics, and repeats that work by itself. A node refuses writes during an error, so no flush may ever follow.
+// This file detects recovery from a disk error when no flush occurs to clear it. Pebble also reports errors from compactions and
+// from reading table statistics, and retries that work by itself. A node rejects writes while the disk is failing, so there may
+// never be another flush.
 
 import (
 	"errors"
@@ -11,8 +12,8 @@ import (
 )
 
 const (
-	// QuietPeriod is how long no operation may fail before the disk is probed. It spans many of Pebble's retries, so a fault that
-	// spares the probe's small file still keeps its error.
+	// QuietPeriod is how long the disk must go without a failed operation before it is probed. It spans many of Pebble's retries,
+	// so the error stays set if real writes keep failing although the small probe file can be written.
 	QuietPeriod = 2 * time.Second
 
 	probeFile = "probe" // in the store's directory; Pebble ignores it
@@ -28,8 +29,8 @@ func (d *Disk) startProbing() {
 	d.probes.Go(func() { d.awaitRecovery(outage) })
 }
 
-// awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes,
-// or when the error is cleared, which replaces the channel outage.
+// awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
+// or the error is cleared. outage is d.failing as of the start of the error; clearing the error replaces that channel.
 func (d *Disk) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()

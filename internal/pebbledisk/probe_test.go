@@ -20,8 +20,8 @@ func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Each failed write pauses for retryInterval. So this lasts three times QuietPeriod, the time after which an error may
-		// be cleared.
+		// Each failed write pauses for retryInterval, so this loop lasts three times QuietPeriod, the minimum time before an
+		// error is cleared.
 		for range 3 * QuietPeriod / retryInterval {
 			_ = d.do(func() error { return syscall.EFBIG })
 		}

@@ -20,7 +20,6 @@ type retryFS struct {
 	disk *Disk
 }
 
-// Unwrap implements vfs.FS.
 func (p *retryFS) Unwrap() vfs.FS { return p.FS }
 
 // do runs op, which creates or changes the named file. It retries only if the file belongs to the store.
@@ -47,17 +46,14 @@ func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, er
 	return &retryFile{File: f, disk: p.disk}, nil
 }
 
-// Create implements vfs.FS.
 func (p *retryFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.Create(name, c) })
 }
 
-// OpenReadWrite implements vfs.FS.
 func (p *retryFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.OpenReadWrite(name, c, opts...) })
 }
 
-// ReuseForWrite implements vfs.FS.
 func (p *retryFS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	return p.open(to, func() (vfs.File, error) { return p.FS.ReuseForWrite(from, to, c) })
 }
@@ -67,17 +63,14 @@ func (p *retryFS) OpenDir(name string) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.OpenDir(name) })
 }
 
-// Link implements vfs.FS.
 func (p *retryFS) Link(from, to string) error {
 	return p.do(to, func() error { return p.FS.Link(from, to) })
 }
 
-// Rename implements vfs.FS.
 func (p *retryFS) Rename(from, to string) error {
 	return p.do(to, func() error { return p.FS.Rename(from, to) })
 }
 
-// MkdirAll implements vfs.FS.
 func (p *retryFS) MkdirAll(dir string, perm os.FileMode) error {
 	return p.do(dir, func() error { return p.FS.MkdirAll(dir, perm) })
 }
@@ -101,7 +94,6 @@ func (f *retryFile) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// WriteAt implements io.WriterAt.
 func (f *retryFile) WriteAt(b []byte, off int64) (n int, err error) {
 	err = f.disk.do(func() error {
 		m, err := f.File.WriteAt(b[n:], off+int64(n))
@@ -119,10 +111,8 @@ func (f *retryFile) WriteAt(b []byte, off int64) (n int, err error) {
 // a new table instead.
 func (f *retryFile) Sync() error { return f.disk.once(f.File.Sync) }
 
-// SyncData implements vfs.File.
 func (f *retryFile) SyncData() error { return f.disk.once(f.File.SyncData) }
 
-// SyncTo implements vfs.File.
 func (f *retryFile) SyncTo(length int64) (full bool, err error) {
 	err = f.disk.once(func() error {
 		full, err = f.File.SyncTo(length)

@@ -8,12 +8,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// tableBufferBytes is how much of a table is passed to the kernel at once. By itself, Pebble makes a system call or two for
-// each block. That takes about three times the processor time.
+// tableBufferBytes is the size of an SSTable's write buffer. Without a buffer, Pebble makes one or two system calls per block,
+// which takes about three times the CPU time.
 const tableBufferBytes = 256 << 10
 
-// tableBufferFS buffers the writes to new SSTables. Pebble writes a table from start to end, and syncs it before it reads it or
-// lists it in the manifest. So a write that fails late fails the sync, and with it the flush or compaction.
+// tableBufferFS buffers the writes to new SSTables. This is safe because Pebble writes a table sequentially, and syncs it before
+// it reads it or lists it in the manifest. A delayed write error therefore fails the sync, and with it the flush or compaction.
 type tableBufferFS struct {
 	vfs.FS
 	closing <-chan struct{} // closed after the store's last flush
@@ -22,10 +22,8 @@ type tableBufferFS struct {
 // errClosing aborts a running compaction, for which Pebble's Close would otherwise wait.
 var errClosing = errors.New("the state is being closed")
 
-// Unwrap implements vfs.FS.
 func (fs tableBufferFS) Unwrap() vfs.FS { return fs.FS }
 
-// Create implements vfs.FS.
 func (fs tableBufferFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := fs.FS.Create(name, category)
 	if err != nil || !strings.HasSuffix(name, ".sst") {
@@ -41,7 +39,6 @@ type bufferedTable struct {
 	closing <-chan struct{}
 }
 
-// Write implements io.Writer.
 func (t *bufferedTable) Write(b []byte) (int, error) {
 	select {
 	case <-t.closing:
@@ -51,7 +48,6 @@ func (t *bufferedTable) Write(b []byte) (int, error) {
 	}
 }
 
-// Sync implements vfs.File.
 func (t *bufferedTable) Sync() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
@@ -59,7 +55,6 @@ func (t *bufferedTable) Sync() error {
 	return t.File.Sync()
 }
 
-// SyncData implements vfs.File.
 func (t *bufferedTable) SyncData() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
@@ -67,7 +62,6 @@ func (t *bufferedTable) SyncData() error {
 	return t.File.SyncData()
 }
 
-// SyncTo implements vfs.File.
 func (t *bufferedTable) SyncTo(length int64) (fullSync bool, err error) {
 	if err := t.buffer.Flush(); err != nil {
 		return false, err
@@ -75,7 +69,6 @@ func (t *bufferedTable) SyncTo(length int64) (fullSync bool, err error) {
 	return t.File.SyncTo(length)
 }
 
-// Close implements io.Closer.
 func (t *bufferedTable) Close() error {
 	flushErr := t.buffer.Flush()
 	closeErr := t.File.Close()

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// ChangeDetector remembers the contents of some files, to tell when one changes. Modification times would miss a file
-// that was copied with its time, or a symbolic link to another file of the same time. Not safe for concurrent
+// ChangeDetector detects changes to a set of files by hashing their contents. Comparing modification times would miss a file that
+// was copied with its timestamp, or a symbolic link repointed to a file with the same timestamp. It is not safe for concurrent
 // use.
 type ChangeDetector []stamp
 
@@ -60,9 +60,9 @@ func stampOf(path string) (stamp, error) {
 	return now, nil
 }
 
-// LoadPair reads a certificate and its key from PEM files. It refuses a key that users other than its owner
-// and group can access. The error names the file and begins with "cert" or "key", so that the caller can put
-// the prefix of a setting before it. It wraps ErrMismatch if the two do not belong together.
+// LoadPair reads a certificate and its key from PEM files. It rejects a key file that users other than its owner and group can
+// access. The error names the file and begins with "cert" or "key", so that the caller can prepend a setting's prefix. It wraps
+// ErrMismatch if the key does not match the certificate.
 func LoadPair(cert, key string) (tls.Certificate, error) {
 	certPEM, err := Read(cert)
 	if err != nil {
@@ -86,6 +86,6 @@ func LoadPair(cert, key string) (tls.Certificate, error) {
 	return pair, nil
 }
 
-// ErrMismatch is the error for a certificate and a key that do not belong together. That happens for a moment
-// while the two files of a renewal are copied.
+// ErrMismatch means that the key does not match the certificate. This happens briefly during a renewal, when only one of the two
+// files has been replaced.
 var ErrMismatch = errors.New("the certificate and key do not match: check that both were renewed")

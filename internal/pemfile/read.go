@@ -1,4 +1,4 @@
-// Package pemfile reads the files of certificates and keys, and notices when they change.
+// Package pemfile reads certificate and key files, and detects when they change.
 package pemfile
 
 import (
@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// MaxBytes is the size of the largest file that is read, in bytes.
+// MaxBytes is the maximum size of a certificate or key file.
 const MaxBytes = 1 << 20
 
 var errEmpty = errors.New("empty: expected a certificate or key in PEM")
 
-// Read reads a file of at most MaxBytes, however it was saved, and returns it as PEM.
+// Read reads a certificate or key file of at most MaxBytes, and returns it as PEM. It also accepts DER certificates.
 func Read(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -42,8 +42,8 @@ func readCapped(f *os.File) ([]byte, error) {
 	return input.Certificates(b.Bytes(), f.Name())
 }
 
-// readKey reads a private key, and refuses a file that everybody can access. It checks the mode of the open
-// file, since the path may lead to another one by now.
+// readKey reads a private key, and rejects a world-accessible file. It checks the mode of the open file, since the path may refer
+// to a different file by then.
 func readKey(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {

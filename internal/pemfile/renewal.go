@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	renewalTimeout = 5 * time.Second // how long a starting server waits for a renewal to end
+	renewalTimeout = 5 * time.Second // how long a starting server waits for a renewal to finish
 	renewalPoll    = 100 * time.Millisecond
 )
 
-// AwaitRenewal calls load, which reads the files, and returns its last error. It is for a starting server, which has no
-// old certificate to go on with.
+// AwaitRenewal calls load, which reads the files, and waits out a certificate renewal that is in progress. Servers use it at
+// startup, when they have no previous certificate to fall back on.
 //
-// A renewal replaces one file after the other, and cp empties each before it writes. So for a few seconds, load is called
-// again while it finds a mismatched pair or an empty file. Any other error is returned at once.
+// A renewal replaces the files one at a time, and cp truncates each before it writes. So load is retried for a few seconds while
+// it finds a mismatched pair or an empty file, and its last error is returned. Any other error is returned at once.
 func AwaitRenewal(load func() error, files ...string) error {
 	halfRenewed := func(err error) (bool, time.Duration) {
 		return (errors.Is(err, ErrMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0

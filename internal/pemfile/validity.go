@@ -5,12 +5,15 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is how long before its end a certificate gets a warning, and so the alert DcannCertificateExpires.
+// maxExpiryNotice is the longest time before a certificate expires that Validity warns, which fires the alert
+// DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 
-// Validity says that cert is not valid at now, or ends soon, in words that continue "the certificate". Otherwise warning is "".
+// Validity reports whether cert is valid at now, and returns a warning if it is invalid or expires soon. The warning completes a
+// sentence that begins with "the certificate".
 //
-// A short-lived certificate ends soon in the last quarter of its life, because automatic renewal usually leaves a third.
+// A short-lived certificate gets the warning only in the last quarter of its lifetime, because automatic renewal usually happens
+// with a third left.
 func Validity(cert *x509.Certificate, now time.Time) (warning string, valid bool) {
 	end := cert.NotAfter.UTC().Format(time.RFC3339)
 	notice := min(maxExpiryNotice, cert.NotAfter.Sub(cert.NotBefore)/4)
@@ -26,7 +29,7 @@ func Validity(cert *x509.Certificate, now time.Time) (warning string, valid bool
 	return "", true
 }
 
-// HasExpired reports whether the end of a certificate's life, in RFC 3339, has passed. An end that is not known, "", has not.
+// HasExpired reports whether end, a certificate's expiry time in RFC 3339, has passed. It returns false if end is "" (unknown).
 func HasExpired(end string) bool {
 	notAfter, err := time.Parse(time.RFC3339, end)
 	return err == nil && time.Now().After(notAfter)

@@ -11,17 +11,17 @@ import (
 	"github.com/dcann/dcann/internal/errtext"
 )
 
-// checkEvery is how often a Watched that is in use looks at its file.
+// checkEvery is the minimum interval between a Watched's checks for changes to its file.
 const checkEvery = time.Second
 
-// Watched is a value that is loaded from a file, and again when that has changed. If the new content is unusable, the last
-// good value stays. It needs no goroutine, and is safe for concurrent use.
+// Watched is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the
+// last good value. It needs no goroutine, and is safe for concurrent use.
 type Watched[T any] struct {
 	path    string // empty if the file cannot be read twice
 	load    func() (T, error)
 	current atomic.Pointer[loaded[T]]
 
-	checking sync.Mutex // guards changes; nobody waits for it
+	checking sync.Mutex // guards changes; only taken with TryLock
 	changes  ChangeDetector
 }
 
@@ -31,7 +31,8 @@ type loaded[T any] struct {
 	checked time.Time
 }
 
-// Watch calls load, which reads the file at path, and returns its error. A pipe is read only once.
+// Watch calls load, which reads the file at path, and returns a Watched that calls it again when the file changes. It fails if
+// the first load fails. A pipe is read only once.
 func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
 	w := &Watched[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
@@ -50,7 +51,7 @@ func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
 // Value returns the last good value.
 func (w *Watched[T]) Value() T { return w.refresh().value }
 
-// Warnings says if the file is unusable now. setting is the setting that names the file. w may be nil.
+// Warnings returns a warning if the file currently cannot be reloaded. setting is the name of the file's setting. w may be nil.
 func (w *Watched[T]) Warnings(setting string) []string {
 	if w == nil {
 		return nil
@@ -60,7 +61,7 @@ func (w *Watched[T]) Warnings(setting string) []string {
 		return nil
 	}
 
-	// Strangers may see the warning, so it has neither the path nor the content.
+	// The warning may be public, so it omits the path and the content.
 	why := cmp.Or(errtext.Cause(err), "its content is invalid, as dcann config check explains")
 	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s", setting, why)}
 }

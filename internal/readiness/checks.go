@@ -14,25 +14,25 @@ import (
 	"github.com/dcann/dcann/internal/metric"
 )
 
-// ErrStarting is the problem of a check that has no result yet. It is not logged.
+// ErrStarting is reported by a check that has no result yet. It is not logged.
 var ErrStarting = errors.New("is starting")
 
-// Level says what a check's problems mean for the server.
+// Level is the severity of a check's problems.
 type Level string
 
 // The levels.
 const (
-	Note Level = "note" // it may be intended
-	Warn Level = "warn" // the server stays in service, but needs its operator
-	Fail Level = "fail" // the server must get no requests
+	Note Level = "note" // informational: the condition may be intended
+	Warn Level = "warn" // the server stays in service, but needs attention
+	Fail Level = "fail" // the server is not ready, and must get no requests
 )
 
-// Check is a named condition, with what is wrong with it at present.
+// Check is the current result of one named readiness check. It passes if Problems is empty.
 type Check struct {
 	Name     string // stable, and unique in its list: operators alert on it
 	Level    Level
-	Problems []error // strangers can read their texts, except at an organisation: hosts and paths go in errtext.Private
-	OwnAlert bool    // another metric shows the problems, so dcann_warning does not
+	Problems []error // texts are public, except on an organisation's server: wrap hosts and paths in errtext.Private
+	OwnAlert bool    // a dedicated metric reports these problems, so dcann_warning ignores them
 }
 
 // Check returns a check of this level. Its problems are the errors that are not nil.
@@ -41,7 +41,7 @@ func (l Level) Check(name string, errs ...error) Check {
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
-// Texts is Check for problems without a cause code. It ignores empty texts.
+// Texts is like Check, for plain messages without a cause code. It ignores empty strings.
 func (l Level) Texts(name string, texts ...string) Check {
 	c := l.Check(name)
 	for _, text := range texts {
@@ -52,7 +52,7 @@ func (l Level) Texts(name string, texts ...string) Check {
 	return c
 }
 
-// If returns a check that has the problem text if wrong is true.
+// If returns a check of this level that reports text as its problem if wrong is true, and passes otherwise.
 func (l Level) If(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
@@ -66,7 +66,8 @@ func (c Check) WithOwnAlert() Check {
 	return c
 }
 
-// List is the checks of a server. The first one that fails gives the reason why the server is not ready.
+// List holds a server's checks. The first check of level Fail with a problem is reported as the reason why the server is not
+// ready.
 type List []Check
 
 // Err returns why the server is not ready, or nil.
@@ -79,7 +80,7 @@ func (l List) Err() error {
 	return nil
 }
 
-// Join returns one sentence that wraps all problems, or nil.
+// Join combines problems into one error with a single-line message. It returns nil if there are none.
 func Join(problems []error) (all error) {
 	for i, err := range problems {
 		if i > 0 {
@@ -90,19 +91,19 @@ func Join(problems []error) (all error) {
 	return all
 }
 
-// ForOperator returns the texts of the problems of a level, with their private details.
+// ForOperator returns the messages of all problems at the given level, including their private details.
 func (l List) ForOperator(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
-				texts = append(texts, strings.ToValidUTF8(errtext.Full(err), "?")) // they travel between nodes
+				texts = append(texts, strings.ToValidUTF8(errtext.Full(err), "?")) // they are sent to other nodes
 			}
 		}
 	}
 	return texts
 }
 
-// Warnings returns the texts of the problems of the level Warn.
+// Warnings returns the messages of all problems at level Warn.
 func (l List) Warnings() (texts []string) {
 	for _, f := range l.Findings() {
 		if f.Level == Warn {
@@ -112,7 +113,7 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics collects dcann_check, dcann_warning, and a gauge with the name ready, which says whether the server is ready.
+// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge whose name is the argument ready.
 func Metrics(ready string, checks func() List) metric.Func {
 	return func(s metric.Scrape) {
 		list := checks()

@@ -8,13 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Probes answers livez, readyz and metrics, and passes other requests to Next. It takes any method: HAProxy checks with OPTIONS.
+// Probes serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
+// checks use OPTIONS.
 type Probes struct {
 	Checks   func() List
 	Audience Audience
 	Server   Server
-	Below    func() string // the path above the three, with a closing slash; nil means /
-	Metrics  http.Handler  // nil if this address has none
+	Below    func() string // returns the endpoints' path prefix, with a trailing slash; nil means "/"
+	Metrics  http.Handler  // nil if this listener serves no metrics
 	Next     http.Handler
 }
 

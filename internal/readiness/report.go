@@ -10,20 +10,21 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Query selects the JSON form. The Accept header does not, because many monitors that match the text accept JSON by default.
+// JSONQuery is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many monitors that
+// match on the plain text accept JSON by default.
 const Query = "format=json"
 
-// Audience is who can reach an address. It decides how much /readyz says there.
+// Audience describes who can reach a listener, and determines how much detail /readyz reveals there.
 type Audience int
 
 // The audiences.
 const (
-	StatusOnly Audience = iota // at an organisation's public address: reasons would tell strangers about its customers
-	Public                     // at the address of any other server: "ok, but" and the warnings, on one line
-	Operator                   // at an organisation's private addresses: a line for each warning
+	StatusOnly Audience = iota // an organisation's public listener: details would leak information about its customers
+	Public                     // any other server's listener: "ok, but" and the warnings, on one line
+	Operator                   // an organisation's private listeners: one line per warning
 )
 
-// Report is the JSON form of /readyz. Its texts are those of the text form at the same address.
+// Report is the JSON response of /readyz. It contains the same messages as that listener's plain-text response.
 type Report struct {
 	Ready    bool      `json:"ready"`
 	Problem  string    `json:"problem,omitzero"`   // why the server is not ready
@@ -32,7 +33,7 @@ type Report struct {
 	Server
 }
 
-// Finding is one problem of a check.
+// Finding is one problem that a check has found.
 type Finding struct {
 	Check string      `json:"name"`
 	Level Level       `json:"level"`
@@ -59,7 +60,7 @@ func (l List) Findings() (all []Finding) {
 	return all
 }
 
-// TextOf returns the text of the first finding of the named check, or "".
+// FindingText returns the text of the named check's first finding, or "".
 func TextOf(findings []Finding, check string) string {
 	for _, f := range findings {
 		if f.Check == check {
@@ -69,7 +70,7 @@ func TextOf(findings []Finding, check string) string {
 	return ""
 }
 
-// Report returns all that /readyz can say about a server with these checks.
+// Report returns the full /readyz report for a server with these checks.
 func (l List) Report(server Server) Report {
 	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), Server: server}
 	if r.Ready {
@@ -80,10 +81,10 @@ func (l List) Report(server Server) Report {
 	return r
 }
 
-// Requested reports whether r asks for the JSON form.
+// WantsJSON reports whether r requests the JSON form of /readyz.
 func Requested(r *http.Request) bool { return r.URL.Query().Get("format") == "json" }
 
-// Write answers a request for /readyz in the form that it asks for, with the status 200 or 503.
+// Write responds to a /readyz request with status 200 or 503, in JSON or plain text as requested.
 func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience) {
 	if to == StatusOnly {
 		r = Report{Ready: r.Ready}
@@ -107,7 +108,7 @@ func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience)
 	fmt.Fprintln(w, r.text(to))
 }
 
-// text returns the text form. Monitors match its words.
+// text returns the plain-text response. Monitors match on its wording.
 func (r Report) text(to Audience) string {
 	switch {
 	case r.Problem != "":

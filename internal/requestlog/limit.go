@@ -13,17 +13,17 @@ const (
 	linePeriod     = time.Minute
 )
 
-// LineLimit is the rate limit for one kind of log line. The zero value is ready, and is safe for concurrent use.
+// LineLimit rate-limits one kind of log line. The zero value is ready to use. It is safe for concurrent use.
 type LineLimit struct {
 	mu        sync.Mutex
 	periodEnd time.Time
 	written   int // in this period
 
 	dropped int        // since the last summary
-	level   slog.Level // the highest of the dropped lines
+	level   slog.Level // highest level among the dropped lines
 }
 
-// Log writes a line, unless the period has had too many. When such a period ends, one more line says how many were dropped.
+// Log writes a line, unless this period's limit has been reached. When such a period ends, it logs how many lines were dropped.
 func (l *LineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
 	if l.admit(log, level, message) {
 		log.Log(context.Background(), level, message, fields...)

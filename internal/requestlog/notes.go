@@ -5,9 +5,10 @@ import (
 	"net/http"
 )
 
-// This file has what a handler may say about its request, before it writes the headers. Outside a Handler, the functions do nothing.
+// The functions in this file let a handler annotate its request for the server log. Call them before writing the headers. They do
+// nothing if the request did not pass through Handler.
 
-// ID returns the ID of the request, which the response then carries. It makes one if the client has sent no valid one.
+// ID returns the request ID and adds it to the response. It generates an ID if the client did not send a valid one.
 func ID(w http.ResponseWriter) string {
 	if res := find(w); res != nil {
 		return res.requestID()
@@ -15,7 +16,7 @@ func ID(w http.ResponseWriter) string {
 	return ""
 }
 
-// Claim is ID for a handler that logs the request's failure itself. Handler then writes no second line for that failure.
+// ClaimFailure returns the request ID, and tells Handler not to log the request's failure, because the caller logs it.
 func Claim(w http.ResponseWriter) string {
 	if res := find(w); res != nil {
 		res.claimed = true
@@ -23,7 +24,7 @@ func Claim(w http.ResponseWriter) string {
 	return ID(w)
 }
 
-// LogUnanswered writes the line "request not answered" with a handler's own fields, within the rate limit of Handler's line.
+// LogUnanswered logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that line.
 func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
 	limit := new(LineLimit)
 	if res := find(w); res != nil {
@@ -32,15 +33,15 @@ func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fi
 	limit.Log(log, level, "request not answered", fields...)
 }
 
-// SetPlanned takes a function that reports whether the server is out of service on purpose, as while it stops. A 503 is then routine.
-// isPlanned is called only if there is a line to write.
+// SetPlannedOutage registers a function that reports whether the server is deliberately out of service, as during shutdown. A 503
+// is then logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
 func SetPlanned(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned
 	}
 }
 
-// UnansweredLevel returns the level for a line about a 502 or 503: see SetPlanned.
+// UnansweredLevel returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutage), otherwise WARN.
 func UnansweredLevel(w http.ResponseWriter) slog.Level {
 	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
 		return slog.LevelInfo
@@ -48,28 +49,29 @@ func UnansweredLevel(w http.ResponseWriter) slog.Level {
 	return slog.LevelWarn
 }
 
-// SetRoute names the route, without any part of the request. The default is the pattern of an http.ServeMux.
+// SetRoute sets the route name to log, which must contain no data from the request. The default is the http.ServeMux pattern.
 func SetRoute(w http.ResponseWriter, route string) {
 	if res := find(w); res != nil {
 		res.route = route
 	}
 }
 
-// SetReason says why the request has failed, in fixed words that name no passport or client.
+// SetReason sets the failure reason to log. It must be a fixed string that identifies no passport or client.
 func SetReason(w http.ResponseWriter, reason string) {
 	if res := find(w); res != nil {
 		res.reason = reason
 	}
 }
 
-// ExpectSlow marks an upload, or a wait that the client has asked for. It is never logged as slow.
+// ExpectSlow exempts the request from being logged as slow. Use it for uploads, and for waits that the client requested.
 func ExpectSlow(w http.ResponseWriter) {
 	if res := find(w); res != nil {
 		res.slowExpected = true
 	}
 }
 
-// Skip leaves the request out of the log, because it is expected to fail, or the caller logs every request with its duration.
+// Skip excludes the request from logging. Use it if the request is expected to fail, or the caller logs every request with its
+// duration.
 func Skip(w http.ResponseWriter) {
 	if res := find(w); res != nil {
 		res.skipped = true

@@ -1,10 +1,10 @@
-// Package requestlog gives a server's responses their request IDs, and logs the requests that are slow or have failed.
+// Package requestlog adds request IDs to a server's responses, and logs slow and failed requests.
 //
-// It writes no access log, which would record who has looked up whom. A line has the route's pattern, and never the path, the
-// query or the client's address.
+// It writes no access log, which would record who looked up which passport. A line contains the route pattern, but never the
+// path, the query or the client's address.
 //
-// A handler adds what only it knows with the functions that take its http.ResponseWriter. Only the handler's own goroutine may
-// call them.
+// A handler can add details through the functions that take its http.ResponseWriter. Only the handler's own goroutine may call
+// them.
 package requestlog
 
 import (
@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// slowAfter is the time to a response's headers from which a request is slow.
+// slowAfter is the threshold for logging a request as slow, measured until the response headers are written.
 const slowAfter = time.Second
 
-// Handler returns next with request IDs and log lines. A request that has passed another Handler is only passed on.
+// Handler wraps next to add request IDs and logging. If an outer Handler already covers the request, it just calls next.
 func Handler(next http.Handler, log *slog.Logger) http.Handler {
 	return &handler{next: next, log: log, started: time.Now()}
 }
@@ -28,7 +28,7 @@ func Handler(next http.Handler, log *slog.Logger) http.Handler {
 type handler struct {
 	next    http.Handler
 	log     *slog.Logger
-	started time.Time // the origin for now
+	started time.Time // the now method measures from this time
 
 	slowLines        LineLimit
 	unavailableLines LineLimit
@@ -53,7 +53,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	res.begin(http.StatusOK) // the handler may have written nothing
 }
 
-// report logs a request, if need be, when its response begins.
+// report logs the request if it failed or was slow. It is called when the response headers are written.
 func (h *handler) report(res *response, status int) {
 	if res.skipped {
 		return
@@ -71,7 +71,7 @@ func (h *handler) report(res *response, status int) {
 	}
 }
 
-// isProbe reports whether a monitor asks for the server's readiness. Its 503 is an answer, and no failure.
+// isProbe reports whether the request is a readiness probe, for which 503 is a normal response and not a failure.
 func (res *response) isProbe() bool { return res.route == wire.PathReady }
 
 func (res *response) fields(status int, took time.Duration) []any {

@@ -17,7 +17,7 @@ import (
 
 const passport = "did:dcann:xa:bsecret"
 
-// server has one route, whose path names a passport.
+// server is a test server with one route, whose path contains a passport ID.
 type server struct {
 	http.Handler
 	log lockedBuffer
@@ -29,7 +29,7 @@ func newServer(handle http.HandlerFunc) *server {
 
 	s := new(server)
 	log := slog.New(slog.NewTextHandler(&s.log, nil))
-	s.Handler = Handler(Handler(mux, log), log) // as a gate inside a server
+	s.Handler = Handler(Handler(mux, log), log) // nested, as when a gate runs inside a server
 	return s
 }
 
@@ -160,7 +160,7 @@ func TestLinesAreLimitedExceptForInternalErrors(t *testing.T) {
 				t.Errorf("status %d: got %d lines, want %d", status, got, want)
 			}
 
-			time.Sleep(linePeriod) // no further request is needed
+			time.Sleep(linePeriod) // the summary must appear without another request
 			synctest.Wait()
 			if status != 500 && !strings.HasSuffix(s.log.String(), "not_logged_before=7\n") {
 				t.Errorf("status %d: the last line does not count 7 dropped ones:\n%s", status, &s.log)
@@ -169,7 +169,7 @@ func TestLinesAreLimitedExceptForInternalErrors(t *testing.T) {
 	})
 }
 
-// fileSender stands for the writer of net/http, which uses sendfile(2) in ReadFrom.
+// fileSender is a fake of net/http's ResponseWriter, whose ReadFrom uses sendfile(2).
 type fileSender struct {
 	http.ResponseWriter
 	source io.Reader

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/httpheader"
 )
 
-// response is the http.ResponseWriter that a handler gets. It notices when the headers are written.
+// response wraps the handler's http.ResponseWriter, to intercept the moment when the headers are written.
 type response struct {
 	http.ResponseWriter
 	handler *handler
@@ -20,7 +20,7 @@ type response struct {
 	begun   bool
 	id      string // empty until it is needed
 
-	// What the handler has noted.
+	// The handler sets these fields through the functions in notes.go.
 	route        string
 	reason       string
 	claimed      bool
@@ -54,7 +54,8 @@ func (res *response) requestID() string {
 	return res.id
 }
 
-// begin runs before the headers are written. It sets the ID only now, because handlers clear the headers after an error.
+// begin runs just before the headers are written. It sets the request ID header this late because handlers clear the headers
+// after an error.
 func (res *response) begin(status int) {
 	if res.begun || status < http.StatusOK {
 		return
@@ -85,16 +86,16 @@ func (res *response) ReadFrom(r io.Reader) (int64, error) {
 	return io.Copy(res.ResponseWriter, r)
 }
 
-// FlushError is for http.ResponseController.
+// FlushError supports http.ResponseController.Flush.
 func (res *response) FlushError() error {
 	res.begin(http.StatusOK)
 	return http.NewResponseController(res.ResponseWriter).Flush()
 }
 
-// Flush implements http.Flusher, which has no error.
+// Flush implements http.Flusher, which cannot return an error.
 func (res *response) Flush() { _ = res.FlushError() }
 
-// duration returns how long the request has taken so far, without the waits for its body.
+// duration returns how long the request has taken so far, excluding time spent waiting for the request body.
 func (res *response) duration() time.Duration {
 	took := res.handler.now() - res.began
 	if res.body != nil {
@@ -103,7 +104,8 @@ func (res *response) duration() time.Duration {
 	return took
 }
 
-// timeBody replaces the request by a copy with a timedBody. The server must keep the original: it checks the type of its body.
+// timeBody replaces the request with a copy whose body is a timedBody. The original must stay unchanged, because net/http checks
+// the type of its body.
 func (res *response) timeBody() {
 	res.body = &timedBody{ReadCloser: res.request.Body}
 	request := *res.request

@@ -1,5 +1,5 @@
-// Package retry repeats a call that has failed, for a limited time. Loops that track progress, or share one limit among
-// many calls (package listretry), do not use it.
+// Package retry retries a failed call for a limited time. Loops that track progress, or share one time limit among many calls
+// (package listretry), do not use it.
 package retry
 
 import (
@@ -13,22 +13,22 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// Forever, as Policy.For, leaves the limit to the context.
+// Forever is a value for Policy.For that retries until the context is done.
 const Forever = time.Duration(math.MaxInt64)
 
 // Policy says which failures are retried, how often and for how long.
 type Policy struct {
-	// For is how long after the first try's start another try may start. With 0, there is one try.
+	// For is the time limit: the last attempt starts at most this long after the first. With 0, there is only one attempt.
 	For time.Duration
 
-	// First is the first pause. It doubles with each try, up to Max. Without Max, all pauses are equal.
+	// First is the initial backoff. It doubles after each attempt, up to Max. If Max is 0, the backoff is constant.
 	First, Max time.Duration
 
-	// Jitter shortens each pause by up to half, so that many clients do not come back at once.
+	// Jitter randomly shortens each backoff by up to half, so that clients do not all retry at once.
 	Jitter bool
 
-	// If reports whether another try can help, and the shortest pause before it, such as a server's Retry-After.
-	// It is called once for each failure. Without If, all errors are retried.
+	// If reports whether an error is retryable, and returns a minimum delay before the retry, such as a server's Retry-After. It
+	// is called once for each failure. If it is nil, all errors are retried.
 	If func(error) (again bool, atLeast time.Duration)
 }
 
@@ -37,11 +37,11 @@ func On(target error) func(error) (bool, time.Duration) {
 	return func(err error) (bool, time.Duration) { return errors.Is(err, target), 0 }
 }
 
-// Do calls try until it succeeds or p gives up. It returns the last try's result and error, also if ctx has ended. If an
-// earlier try may have stored a write, that error has the cause outcome-unknown.
+// Do calls try until it succeeds or p gives up. It returns the last attempt's result and error, even if ctx is done. If an
+// earlier attempt may have stored a write, the error has the cause outcome-unknown.
 //
-// The last pause is shortened, so that the last try starts at the limit. A pause that If demands is never shortened: Do
-// gives up at once if that pause would pass the limit or the deadline of ctx.
+// The last backoff is shortened, so that the last attempt starts at the time limit. A minimum delay from p.If is never shortened:
+// Do gives up at once if that delay would exceed the limit or the deadline of ctx.
 func Do[T any](ctx context.Context, p Policy, try func() (T, error)) (T, error) {
 	began := time.Now()
 	var earlier cause.Cause
@@ -76,7 +76,7 @@ func Do[T any](ctx context.Context, p Policy, try func() (T, error)) (T, error) 
 	}
 }
 
-// Run is Do for a call without a result.
+// Run is like Do, for a call without a result.
 func Run(ctx context.Context, p Policy, try func() error) error {
 	_, err := Do(ctx, p, func() (struct{}, error) { return struct{}{}, try() })
 	return err

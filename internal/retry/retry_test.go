@@ -21,9 +21,9 @@ func TestScheduleOfTries(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		policy   Policy
-		takes    time.Duration // each try
-		deadline time.Duration // of the context
-		starts   []int         // of the tries, in seconds
+		takes    time.Duration // duration of each attempt
+		deadline time.Duration // the context's timeout
+		starts   []int         // expected start time of each attempt, in seconds
 		end      int
 	}{
 		"no limit is one try":   {policy: Policy{First: s}, starts: []int{0}},

@@ -1,5 +1,5 @@
-// Package s3 is what a gate's files and all backups share of an S3 bucket: its address, credentials, connections, the causes
-// of refusals, and multipart uploads.
+// Package s3 is the S3 client code shared by a gate's file storage and all backups: bucket URLs, credentials, connections, error
+// diagnosis and multipart uploads.
 //
 // Start with Connect.
 package s3
@@ -22,25 +22,26 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// Options say how to reach a server. The variables of AWS's tools stand in for empty fields.
+// Options configures the connection to an S3 server. Empty fields default to the standard AWS environment variables.
 type Options struct {
 	Endpoint            string
 	Region              string
-	CredentialsFile     string // in the format of ~/.aws/credentials; no other source is tried then
-	InstanceCredentials bool   // as a last resort, ask the cloud's metadata service
-	CAFile              string // with the authorities of the server's certificate, in place of the system's
-	Proxy               string // a URL, in place of HTTPS_PROXY and HTTP_PROXY
-	SingleTry           bool   // the client repeats no request, because its caller does
+	CredentialsFile     string // in the format of ~/.aws/credentials; if set, it is the only source
+	InstanceCredentials bool   // as a last resort, query the cloud's metadata service
+	CAFile              string // CA certificates to trust instead of the system's
+	Proxy               string // proxy URL; overrides HTTPS_PROXY and HTTP_PROXY
+	SingleTry           bool   // disables the client's retries, for callers that retry themselves
 
-	// Messages name the settings Setting-region, Setting-endpoint and so on, and the keys of Owner.
+	// These are only used in error messages. Setting is the prefix of the settings' names, as in "<Setting>-region". Owner says
+	// whose credentials these are, as in "<Owner>'s keys are wrong".
 	Setting, Owner string
 }
 
-// Client is the client of one server, with connections of its own. It is safe for concurrent use.
+// Client is a client for one S3 server, with its own connection pool. It is safe for concurrent use.
 type Client struct {
 	minio.Core
 	Transport *http.Transport
-	Region    string // empty if the client finds it
+	Region    string // empty if the client discovers the region
 
 	options     Options
 	failover    http.RoundTripper // wraps Transport
@@ -48,7 +49,7 @@ type Client struct {
 	usesRole    bool
 }
 
-// IsURL tells the address of a bucket, also a mistyped one, from a path.
+// IsURL reports whether location looks like a bucket URL, even a mistyped one, rather than a file path.
 func IsURL(location string) bool {
 	return strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "s3:")
 }
@@ -64,7 +65,7 @@ func ParseLocation(location string) (bucket, prefix string, _ error) {
 	return u.Host, path.Clean("/" + u.Path)[1:], nil
 }
 
-// ParseEndpoint checks the URL of a server.
+// ParseEndpoint parses and validates the URL of an S3 server.
 func ParseEndpoint(address string) (*url.URL, error) {
 	endpoint, err := url.Parse(strings.TrimSpace(address))
 	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
@@ -74,16 +75,16 @@ func ParseEndpoint(address string) (*url.URL, error) {
 	return endpoint, nil
 }
 
-// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: if the secret in
-// KEY:SECRET@HOST contains a slash, the URL parser takes everything from that slash on for the path.
+// isPlainURL reports whether u has only a host and a path. An @ in the path is treated as credentials: if the secret in
+// KEY:SECRET@HOST contains a slash, the URL parser reads everything from that slash on as the path.
 func isPlainURL(u *url.URL) bool {
 	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
 	hasExtras := u.RawQuery != "" || u.Fragment != ""
 	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
-// Connect finds the credentials, and returns a client. It sends no request to the server. If the agent of a cloud role is only
-// unavailable, Connect succeeds, and the client's requests fail until the agent is back.
+// Connect finds the credentials, and returns a client. It sends no request to the S3 server. If a cloud role's credentials agent
+// is temporarily unavailable, Connect succeeds, and the client's requests fail until the agent is back.
 func Connect(o Options) (*Client, error) {
 	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))
@@ -114,12 +115,12 @@ func Connect(o Options) (*Client, error) {
 		return nil, err
 	}
 
-	// By default, minio-go replaces each endpoint of Amazon by the dual-stack one, which a firewall may not allow.
+	// By default, minio-go replaces any Amazon endpoint with its dual-stack variant, which a firewall may not allow.
 	c.SetS3EnableDualstack(given == "" || strings.Contains(endpoint.Host, ".dualstack."))
 	return c, nil
 }
 
-// NewTransport reads the file of authorities, and returns a transport for a server.
+// NewTransport returns an HTTP transport for an S3 server, using o.CAFile and o.Proxy.
 func NewTransport(o Options) (*http.Transport, error) {
 	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
 	t := outbound.New(nil)
@@ -142,7 +143,7 @@ func NewTransport(o Options) (*http.Transport, error) {
 
 	if o.Proxy != "" {
 		proxy, err := url.Parse(strings.TrimSpace(o.Proxy))
-		if err != nil || proxy.Host == "" { // the parser's text may quote a password
+		if err != nil || proxy.Host == "" { // omit err, which may quote a password
 			return nil, fmt.Errorf("%s-proxy is no URL: write it as http://HOST:PORT", o.Setting)
 		}
 		t.Proxy = http.ProxyURL(proxy)
@@ -150,5 +151,4 @@ func NewTransport(o Options) (*http.Transport, error) {
 	return t, nil
 }
 
-// CloseIdle closes the idle connections.
 func (c *Client) CloseIdle() { outbound.CloseIdle(c.failover) }

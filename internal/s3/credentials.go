@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/errtext"
 )
 
-// findCredentials chooses the source of keys: the environment or a file, or else the cloud role if the options allow that.
+// findCredentials chooses the credentials source: the environment or a file, or else the cloud role if the options allow it.
 func (c *Client) findCredentials() error {
 	sources := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
 	if file := c.options.CredentialsFile; file != "" {
@@ -30,7 +30,8 @@ func (c *Client) findCredentials() error {
 	c.credentials = credentials.New(newRole())
 	c.usesRole = true
 
-	// Nothing can cancel this wait. If the environment names an agent, its silence is an outage, which the first request reports.
+	// The caller cannot cancel this fetch, so keep it short if the environment configures an agent. A timeout is then a temporary
+	// outage, which the first request reports.
 	ctx := context.Background()
 	if isAgentNamed() {
 		var cancel context.CancelFunc
@@ -45,7 +46,7 @@ func (c *Client) findCredentials() error {
 	return nil
 }
 
-// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
+// checkCredentials returns an error if no source currently has keys, in which case the client sends anonymous requests.
 func (c *Client) checkCredentials() error {
 	if found, err := c.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
 		return nil
@@ -56,7 +57,8 @@ func (c *Client) checkCredentials() error {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 
-	// The chain of sources discards their errors. The parser's own text may quote a key.
+	// The credentials chain discards its providers' errors, so read the file again to get the error. Report only its cause,
+	// because the parser's message may quote a key.
 	_, err := file.RetrieveWithCredContext(nil)
 	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
 	if file.Filename != "" {

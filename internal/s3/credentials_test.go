@@ -25,15 +25,15 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// silent is the status of an agent that never responds.
+// silent is a value for cloud.status that makes the agent hang without responding.
 const silent = -1
 
-// cloud is the credentials agent of a container, and a bucket. The agent's keys are key-1, key-2 and so on, and last an hour.
+// cloud fakes a container's credentials agent and a bucket. The agent issues key-1, key-2 and so on, each valid for an hour.
 type cloud struct {
 	options Options
 
-	status   atomic.Int32 // of the agent's responses
-	requests atomic.Int32 // to the agent
+	status   atomic.Int32 // HTTP status that the agent returns
+	requests atomic.Int32 // number of requests to the agent
 	issued   atomic.Int32
 	signedBy atomic.Value // the Authorization header of the bucket's last request
 }
@@ -105,7 +105,7 @@ func (c *cloud) expectOutage(t *testing.T, client *Client, cause string) {
 	}
 }
 
-// agentFaults maps each status of a failing agent to the cause in the error.
+// agentFaults maps each failure status of the agent to the text expected in the client's error.
 var agentFaults = map[int32]string{
 	http.StatusInternalServerError: "500 Internal Server Error",
 	http.StatusTooManyRequests:     "429 Too Many Requests",
@@ -197,7 +197,7 @@ func TestAgentThatFailsAtTheStartIsAnOutage(t *testing.T) {
 func TestCancellationEndsWaitForSilentAgent(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
-		c.options.Region = "" // the request for the bucket's region gets its keys in another way
+		c.options.Region = "" // the region lookup fetches keys through a different code path
 		client := c.connect(t)
 		c.status.Store(silent)
 		time.Sleep(2 * time.Hour)

@@ -10,12 +10,13 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// SettingError says that the address of a bucket or its server is malformed or wrong, so a retry cannot help.
+// SettingError reports a malformed or wrong bucket URL, endpoint or region. Retrying cannot help.
 type SettingError string
 
 func (e SettingError) Error() string { return string(e) }
 
-// IsUnavailable reports whether the server, or the agent of a cloud role, has not answered or cannot serve now.
+// IsUnavailable reports whether err is a temporary failure: the S3 server or the cloud role's credentials agent did not respond,
+// or responded with 5xx or 429.
 func IsUnavailable(err error) bool {
 	if failure, ok := errors.AsType[roleError](err); ok {
 		return failure.temporary
@@ -26,7 +27,7 @@ func IsUnavailable(err error) bool {
 	return unanswered || status >= 500 || status == http.StatusTooManyRequests
 }
 
-// OtherRegion returns the bucket's region if err says that the request was for another one. Otherwise it returns "".
+// RegionFromError returns the bucket's actual region if err says that the request went to the wrong region, and "" otherwise.
 func (c *Client) OtherRegion(err error) string {
 	refusal := minio.ToErrorResponse(err)
 	misdirected := refusal.StatusCode == http.StatusMovedPermanently || refusal.StatusCode == http.StatusBadRequest
@@ -36,8 +37,8 @@ func (c *Client) OtherRegion(err error) string {
 	return refusal.Region
 }
 
-// Explain names the cause of a refusal, if that is the clock, the keys, the region or the endpoint. The answer to a HEAD has no
-// body, so detailed may be the refusal of a second request.
+// ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
+// endpoint. A HEAD response has no error body, so the caller may pass the error of a second request as detailed.
 func (c *Client) Explain(err, detailed error) error {
 	switch minio.ToErrorResponse(detailed).Code {
 	case "RequestTimeTooSkewed":
@@ -53,7 +54,7 @@ func (c *Client) Explain(err, detailed error) error {
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {
 		return SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
 	}
-	if c.usesRole { // a role's failure is the request's own error
+	if c.usesRole { // detailed already reports any failure of the role
 		return detailed
 	}
 	return cmp.Or(c.checkCredentials(), detailed)

@@ -8,7 +8,7 @@ import (
 	"net/http"
 )
 
-// maxErrorDocument is how much of a 404's body is read.
+// maxErrorDocument is the maximum number of bytes read from a 404's body.
 const maxErrorDocument = 64 << 10
 
 var errForeignNotFound = errors.New("the response is a 404 without an S3 error document, as from a proxy that has lost its route " +

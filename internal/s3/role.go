@@ -16,18 +16,20 @@ import (
 )
 
 const (
-	// agentTimeout limits one fetch of a role's keys. It leaves time for a second DNS server, which resolvers try after 5 s.
+	// agentTimeout limits one fetch of a role's keys. It leaves time to fall back to a second DNS server, which happens after 5
+	// s.
 	agentTimeout = 10 * time.Second
 
-	// agentPause is the least time between two fetches.
+	// agentPause is the minimum interval between two fetches.
 	agentPause = time.Second
 
-	// renewalWait is how long a request that has valid keys waits for newer ones.
+	// renewalWait is how long a request waits for a renewal while the current keys are still valid.
 	renewalWait = time.Second
 )
 
-// role provides the temporary keys of a cloud role. They come from an agent: the metadata service of a machine, the agent of a
-// container, or a token service. If a renewal fails, role keeps the old keys until they expire. It is safe for concurrent use.
+// role provides the temporary keys of a cloud role. It fetches them from a credentials agent: the instance metadata service, a
+// container's credentials endpoint, or a token service. If a renewal fails, role keeps the old keys until they expire. It is safe
+// for concurrent use.
 type role struct {
 	client *http.Client
 
@@ -35,13 +37,13 @@ type role struct {
 	keys    credentials.Value
 	renewAt time.Time // by the wall clock, like the keys' expiry
 	fetched time.Time // when the last fetch ended
-	err     error     // of the last fetch
+	err     error     // error from the last fetch
 
 	fetch     chan struct{} // closed when the running fetch ends; nil if there is none
-	waitUntil time.Time     // when callers with valid keys stop waiting for that fetch
+	waitUntil time.Time     // when callers with valid keys stop waiting for the running fetch
 }
 
-// roleError says why a cloud role has no keys.
+// roleError is a failure to fetch a cloud role's keys.
 type roleError struct {
 	cause     string
 	temporary bool
@@ -60,7 +62,6 @@ func newRole() *role {
 // IsExpired is always true, so that the S3 client asks for the keys before each request, and sees a renewal at once.
 func (r *role) IsExpired() bool { return true }
 
-// Retrieve implements credentials.Provider.
 func (r *role) Retrieve() (credentials.Value, error) { return r.RetrieveWithCredContext(nil) }
 
 // RetrieveWithCredContext returns the keys, and renews them if that is due.
@@ -87,8 +88,9 @@ func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credent
 	return r.keys, nil
 }
 
-// renewIfDue returns the fetch that the caller must wait for, or nil. If the keys are valid, it also returns a timeout for that wait.
-// Once the agent has failed, callers use valid keys without waiting. A fetch outlives its callers by at most agentTimeout.
+// renewIfDue starts a fetch if the keys are due for renewal. It returns a channel that is closed when the running fetch ends, or
+// nil if the caller need not wait. If the current keys are still valid, it also returns a timeout for that wait. After a failed
+// fetch, callers use valid keys without waiting. A fetch outlives its callers by at most agentTimeout.
 func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +113,7 @@ func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	return r.fetch, nil
 }
 
-// hasValidKeys needs r.mu.
+// hasValidKeys reports whether the keys have not expired. The caller holds r.mu.
 func (r *role) hasValidKeys() bool { return time.Now().Before(r.keys.Expiration) }
 
 func (r *role) renew() {
@@ -146,8 +148,8 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether an agent that has never issued keys may do so later. A machine outside a cloud cannot reach a
-// metadata service either. So a failure to connect is an outage only if the environment names the agent.
+// isAgentOutage reports whether err, from an agent that has never issued keys, is temporary. A connection failure is temporary
+// only if the environment configures the agent: otherwise this machine may simply not be in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true
@@ -176,14 +178,14 @@ func describeAgentError(err error) string {
 	return fmt.Sprintf("%.300s", err)
 }
 
-// agentStatusError is the status of an agent that cannot serve now.
+// agentStatusError is a 5xx or 429 status from the credentials agent.
 type agentStatusError int
 
 func (e agentStatusError) Error() string {
 	return fmt.Sprintf("%d %s", int(e), http.StatusText(int(e)))
 }
 
-// agentTransport turns such a status into an agentStatusError, because minio-go reports it only as text.
+// agentTransport turns a 5xx or 429 response into an agentStatusError, because minio-go reports the status only as text.
 type agentTransport struct{ next http.RoundTripper }
 
 func (t agentTransport) RoundTrip(request *http.Request) (*http.Response, error) {

@@ -10,13 +10,14 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// The limits of an object.
+// S3's limits for one object.
 const (
 	MaxParts  = 10_000
 	MaxObject = 5 << 40 // bytes
 )
 
-// Part is the body of one request. It has a length and a checksum, and no streaming signature, so every server takes it.
+// Part is the body of one upload request. It is sent with a length and a checksum instead of a streaming signature, so every S3
+// server accepts it.
 type Part struct {
 	*io.SectionReader
 	MD5 string // in base64
@@ -37,7 +38,7 @@ type Upload struct {
 	sent []minio.CompletePart
 }
 
-// BeginUpload begins a multipart upload. The caller calls Complete or Abort.
+// BeginUpload starts a multipart upload. The caller must call Complete or Abort.
 func (c *Client) BeginUpload(ctx context.Context, bucket, key string) (*Upload, error) {
 	id, err := c.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{})
 	if err != nil {
@@ -60,7 +61,7 @@ func (u *Upload) Send(ctx context.Context, number int, p Part) error {
 	return nil
 }
 
-// Complete joins the parts, once every Send has returned.
+// Complete assembles the parts into the object. Call it only after every Send has returned.
 func (u *Upload) Complete(ctx context.Context) error {
 	slices.SortFunc(u.sent, func(a, b minio.CompletePart) int { return a.PartNumber - b.PartNumber })
 	_, err := u.client.CompleteMultipartUpload(ctx, u.bucket, u.key, u.id, u.sent, minio.PutObjectOptions{})

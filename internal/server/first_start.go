@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// Marker is the file which records that a server has run (DESIGN.md, "A first start"). The zero value is never written.
+// MarkerFile is the file that records that a server has run before (DESIGN.md, "A first start"). The zero value is never written.
 type Marker struct {
 	kind  string
 	paths durable.Marker
 }
 
-// NewMarker returns the marker beside a server's key, or in systemd's directory for it. The name has a hash of identity, which is
-// the organisation or the public key, so that a marker stops no other server.
+// NewMarkerFile returns a server's marker file, located beside its key or in systemd's state directory. The file name contains a
+// hash of identity (the organisation or the public key), so that one server's marker file never blocks another server.
 func NewMarker(kind, identity, keyFile string, env map[string]string) Marker {
 	name := fmt.Sprintf("started-%s-%.4x", kind, sha256.Sum256([]byte(identity)))
 	m := Marker{kind: kind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
@@ -27,13 +27,13 @@ func NewMarker(kind, identity, keyFile string, env map[string]string) Marker {
 	return m
 }
 
-// Existing returns the paths at which the marker exists.
+// ExistingPaths returns the paths at which the marker file exists.
 func (m Marker) Existing() []string { return m.paths.Existing() }
 
-// Write is for a server in a real country, once its data exists.
+// Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
 func (m Marker) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
-	if err := m.paths.Write(text); err != nil { // as in a container
+	if err := m.paths.Write(text); err != nil { // for example, in a container
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)
 	}
 }

@@ -16,11 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Parts are what one server adds to HTTP. A server that listens needs Public and Checks. All else may be nil.
+// Parts holds the role-specific handlers and hooks of an HTTP server. A server that listens must set Public and Checks. All other
+// fields are optional.
 type Parts struct {
-	Public http.Handler // it bounds what it reads of a request
+	Public http.Handler // must limit the size of request bodies itself
 
-	// Run, and each of the further Jobs, works until its context is done. If one returns earlier, the server stops.
+	// Run and each of Jobs run until their context is done. If any of them returns earlier, the server stops.
 	Run  func(context.Context) error
 	Jobs []func(context.Context) error
 	// Close is called when all jobs and handlers have returned.
@@ -28,48 +29,51 @@ type Parts struct {
 
 	// Checks returns the server's own checks. It must not block.
 	Checks func() readiness.List
-	// FaultLevel is the level of an ssh-agent that does not sign, and of an organisation's damaged cache. Default: Fail.
+	// FaultLevel is the readiness level reported when the ssh-agent fails to sign, or an organisation's cache is damaged.
+	// Default: Fail.
 	FaultLevel readiness.Level
 	// AgentKeys are the server's keys in an ssh-agent.
 	AgentKeys []jws.PrivateKey
 	// Alive returns an error if the server hangs.
 	Alive func() error
-	// Describe adds to the ready file, and to the log line "ready".
+	// Describe adds fields to the ready file and to the "ready" log line.
 	Describe func(*Addresses)
-	// AnnouncesLater is set if a job calls HTTP.Announce. Other servers are announced as soon as they listen.
+	// AnnouncesLater means that a job calls HTTP.Announce. Otherwise the server announces its readiness as soon as it listens.
 	AnnouncesLater bool
 
-	// Front wraps all routes of the public address, including the probes.
+	// Middleware wraps all routes of the public listener, including the probes.
 	Front func(http.Handler) http.Handler
-	// Discreet keeps the metrics, and the reasons of /readyz, off the public address.
+	// HideDetails omits the metrics and the details of /readyz from the public listener.
 	Discreet bool
-	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
+	// ProbePrefix returns the path prefix of livez and readyz on the public listener, with a trailing slash. Default: /.
 	ProbesAt func() string
-	// OwnProbes is set if Public answers /livez, /readyz and /metrics itself. The common metrics are added to it.
-	// Public must then answer /readyz from HTTP.Checks, and set Cache-Control on all its answers.
+	// OwnProbes is set if Public serves /livez, /readyz and /metrics itself. The common metrics are registered with it. Public
+	// must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
 	OwnProbes prometheus.Registerer
 }
 
-// Runs adapts a function that works until its context is done, and cannot fail, to Parts.Run.
+// AsJob adapts a function that runs until its context is done, and cannot fail, for use as Parts.Run or in Parts.Jobs.
 func Runs(run func(context.Context)) func(context.Context) error {
 	return func(ctx context.Context) error { run(ctx); return nil }
 }
 
-// HTTP is the Server of all but the node: a locked directory, a public listener with TLS, the probes and the common metrics.
+// HTTP implements Server for every role except the node. It provides a locked data directory, a public listener with TLS, the
+// probes and the common metrics.
 type HTTP struct {
 	*Process
 	Listener *httpservice.Service
 	Metrics  *prometheus.Registry
-	Drain    httpservice.Drain // begins at the signal to stop; the contexts of the parts end after it
+	Drain    httpservice.Drain // starts at the stop signal; the parts' contexts are cancelled afterwards
 
 	parts             *Parts
 	signers           signerProbe
-	stop              func() // ends the context in which the parts were opened
+	stop              func() // cancels the context in which the parts were opened
 	ready, broken     chan struct{}
 	announced, failed sync.Once
 }
 
-// OpenHTTP locks the directory, binds the listener, and opens the parts. Their context ends when the server stops.
+// OpenHTTP locks the data directory, binds the listener, and calls open to build the parts. The context passed to open is
+// cancelled when the server stops.
 func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
 	listener, err := httpservice.Lock(c, p.Log)
@@ -81,7 +85,7 @@ func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(c
 	}
 
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
-	detach := context.AfterFunc(ctx, stop) // a server that is still opening stops without a delay
+	detach := context.AfterFunc(ctx, stop) // during startup, stop without the shutdown delay
 	defer detach()
 	h := &HTTP{Process: p, Listener: listener, Metrics: prometheus.NewRegistry(),
 		stop: stop, ready: make(chan struct{}), broken: make(chan struct{})}
@@ -91,7 +95,7 @@ func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(c
 	}
 
 	h.signers = signerProbe{keys: h.parts.AgentKeys, log: p.Log}
-	h.signers.probe() // at once, so that a server without its agent is never reported as healthy
+	h.signers.probe() // before serving, so that a server without its ssh-agent never looks healthy
 	return h, nil
 }
 
@@ -147,7 +151,7 @@ func (h *HTTP) Close() (err error) {
 	return errors.Join(err, h.Listener.Close())
 }
 
-// Ready implements Server, as the next four methods do.
+// Ready, Broken, Reload, Alive and Addresses implement Server.
 func (h *HTTP) Ready() <-chan struct{}  { return h.ready }
 func (h *HTTP) Broken() <-chan struct{} { return h.broken }
 func (h *HTTP) Reload()                 { h.Listener.Reload() }
@@ -167,7 +171,7 @@ func (h *HTTP) Addresses() Addresses {
 	return a
 }
 
-// Announce logs the line "ready". The first call also has the ready file written.
+// Announce logs the "ready" line. The first call also closes the Ready channel, which causes the ready file to be written.
 func (h *HTTP) Announce() {
 	if a := h.Addresses(); a.HTTP != "" {
 		line := []any{"http", a.HTTP}
@@ -181,7 +185,7 @@ func (h *HTTP) Announce() {
 	h.announced.Do(func() { close(h.ready) })
 }
 
-// Checks returns the checks of all servers, and those of the parts. It is valid once these are open.
+// Checks returns the checks common to all servers, plus Parts.Checks. Call it only after the parts have been opened.
 func (h *HTTP) Checks() readiness.List {
 	list := readiness.List{
 		readiness.Fail.Check("serving", h.Drain.Err()),

@@ -14,26 +14,27 @@ import (
 // maxQueuedLog is how many bytes of log lines may wait in the queue.
 const maxQueuedLog = 1 << 20
 
-// lastWords is how long the process may wait at its end until the last lines are written.
+// finalFlushTimeout is how long an exiting process waits for the queued lines to be written.
 const lastWords = time.Second
 
-// LogQueue keeps a slow reader of a server's log from blocking the server. Write puts a line into the queue and
-// never waits. One goroutine writes the queue to the reader. A full queue drops its oldest lines, and a line
-// is dropped if the reader is gone. The log then says how many lines are missing, before the next line.
+// LogQueue keeps a slow consumer of the server log from blocking the server. Write only queues a line, and one goroutine writes
+// the queue to the output. A full queue drops its oldest lines, and a line whose write fails is dropped too. The number of
+// dropped lines is logged before the next line.
 type LogQueue struct {
 	out  io.Writer
 	done chan struct{} // closed when the goroutine has ended
 
 	mu      sync.Mutex
-	changed *sync.Cond   // signals new lines, or the end
-	direct  slog.Handler // writes to out, past the queue
+	changed *sync.Cond   // signalled when a line is queued or ended is set
+	direct  slog.Handler // writes to out, bypassing the queue
 	lines   [][]byte
 	size    int    // size of all lines in bytes
 	dropped uint64 // lines lost since the start
 	ended   bool
 }
 
-// NewLogQueue starts a queue. The process then neither waits for the reader of out, nor ends when that reader is gone.
+// NewLogQueue starts a queue that writes to out. It ignores SIGPIPE, so the process neither blocks on the reader of out nor exits
+// when that reader is gone.
 func NewLogQueue(out io.Writer) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
@@ -48,7 +49,7 @@ type queuedHandler struct {
 	*LogQueue
 }
 
-// Logger makes a logger that writes to the queue. format makes the handler that formats the lines for a writer.
+// Logger returns a logger that writes to the queue. format creates the slog.Handler for a given writer.
 func (q *LogQueue) Logger(format func(io.Writer) slog.Handler) *slog.Logger {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -112,7 +113,7 @@ func (q *LogQueue) run() {
 	}
 }
 
-// tell logs how many lines are missing, in the format of the other lines.
+// logDropped logs how many lines were dropped, in the same format as other lines.
 func (q *LogQueue) tell(lines uint64) error {
 	q.mu.Lock()
 	direct := q.direct
@@ -129,7 +130,8 @@ func (q *LogQueue) Dropped() uint64 {
 	return q.dropped
 }
 
-// End waits until all lines are written, but no longer than lastWords. The process ends after it, so later lines may be lost.
+// Close waits up to finalFlushTimeout for all queued lines to be written. Call it just before the process exits: later lines may
+// be lost.
 func (q *LogQueue) End() {
 	q.mu.Lock()
 	q.ended = true

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// A node opens, answers, writes and closes while nobody reads its log. Its metrics count the lost lines.
+// A node starts, serves reads and writes, and shuts down while nothing reads its server log. A metric counts the dropped lines.
 func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	t.Parallel()
 	unread, w := io.Pipe()

@@ -14,7 +14,7 @@ import (
 
 // logReader is the destination of a log. Writes block until reads is closed, and fail while gone is set.
 type logReader struct {
-	reads chan struct{} // closed once it reads
+	reads chan struct{} // close it to unblock writes
 	gone  bool
 	text  bytes.Buffer
 }
@@ -41,8 +41,8 @@ func TestManualStatesLogQueueSize(t *testing.T) {
 	}
 }
 
-// While the reader blocks, the queue takes every line at once and keeps the newest. The log then says how
-// many are missing.
+// While the reader is blocked, the queue accepts every line without waiting, and keeps the newest. It later logs how many it
+// dropped.
 func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 	})
 }
 
-// A blocked reader must not keep the process from ending. If end blocked, synctest would report a deadlock.
+// A blocked reader must not keep the process from exiting. If Close blocked, synctest would report a deadlock.
 func TestLogQueueFlushTimesOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -116,6 +116,6 @@ func TestLogQueueFlushTimesOut(t *testing.T) {
 		q := NewLogQueue(r)
 		q.Logger(textHandler).Info("last words")
 		q.End()
-		close(r.reads) // the process would have ended
+		close(r.reads) // a real process would have exited by now
 	})
 }

@@ -31,7 +31,7 @@ func (p *Process) limitMemory() int64 {
 	return limit
 }
 
-// operatorsLimit returns the limit that GOMEMLIMIT has set, or 0 if it is "off". cgroupLimit is 0 if there is none.
+// explicitLimit returns the limit set by GOMEMLIMIT, or 0 if it is "off". cgroupLimit is 0 if the cgroup has no limit.
 func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
 	limit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
 	if cgroupLimit > 0 && limit > cgroupLimit {
@@ -49,12 +49,12 @@ func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // tightGCPercent lets the heap grow to three times its live size.
 const tightGCPercent = 200
 
-// ballast returns memory that the caller keeps and never touches, so the system does not provide it. Go's
-// collector runs whenever the heap has doubled. The live heap of a server can be a few megabytes, and the collector
-// would then scan the stacks of all connections dozens of times a second. An operator who tunes it gets no ballast.
+// ballast allocates a GC ballast, which the caller keeps but never touches, so it uses no physical memory. Go collects garbage
+// whenever the heap has doubled. A server's live heap can be only a few megabytes, and the collector would then scan the stacks
+// of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
 //
-// Ballast counts against the memory limit, so a server with little memory collects less often instead. Unlike ballast, that
-// setting gives way when the live heap needs the memory.
+// Ballast counts against the memory limit, so a server with little memory raises the GC percentage instead. Unlike ballast, that
+// takes no memory away from the live heap.
 func (p *Process) ballast() []byte {
 	if p.Env["GOGC"] != "" {
 		return nil

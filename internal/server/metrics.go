@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// monitor registers the metrics that every server has (docs/reference/metrics.md). Those that a node has too mean the same
-// there, so one alert serves all programs. The server must have a listener.
+// monitor registers the metrics that every server has (docs/reference/metrics.md). A node's metrics of the same name have the
+// same meaning, so one alert covers all roles. The server must have a listener.
 func (h *HTTP) monitor(metrics prometheus.Registerer) {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	metrics.MustRegister(readiness.Metrics("dcann_ready", h.Checks), metric.Func(h.collect))

@@ -16,7 +16,7 @@ import (
 // describes. A nil notifier does nothing.
 type notifier struct {
 	conn  net.Conn
-	every time.Duration // how often the watchdog expects a sign of life; 0: never
+	every time.Duration // watchdog interval; 0 if there is no watchdog
 	ready atomic.Bool   // whether READY=1 was sent
 }
 
@@ -32,8 +32,7 @@ func newNotifier(env map[string]string) (*notifier, error) {
 	}
 	n := &notifier{conn: conn}
 
-	// WATCHDOG_PID may name another process, such as the parent of this one. Then the watchdog does not watch
-	// this one.
+	// If WATCHDOG_PID names another process, such as the parent, the watchdog does not apply to this process.
 	if pid := env["WATCHDOG_PID"]; pid == "" || pid == strconv.Itoa(os.Getpid()) {
 		if us, err := strconv.ParseInt(env["WATCHDOG_USEC"], 10, 64); err == nil && us > 0 {
 			n.every = time.Duration(us) * time.Microsecond
@@ -54,11 +53,11 @@ func (n *notifier) Send(state string) {
 	}
 }
 
-// startTime is how much more time a starting server asks for. It asks again after a third of it.
+// startTime is the startup timeout extension that a starting server requests. It repeats the request after a third of this time.
 const startTime = 30 * time.Second
 
-// Starting asks the service manager for more time until Ready is called or ctx is done. A server may open its data or wait
-// for other nodes longer than the service manager allows.
+// Starting keeps extending the service manager's startup timeout until Ready is called or ctx is done. Opening the data or
+// waiting for other nodes can take longer than that timeout.
 func (n *notifier) Starting(ctx context.Context) {
 	for n != nil && !n.ready.Load() && ctx.Err() == nil {
 		n.Send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds()))
@@ -73,8 +72,8 @@ func (n *notifier) Ready(url string) {
 	}
 }
 
-// Live sends signs of life until ctx is done, if the watchdog expects them. It sends one each time that alive
-// returns nil. While alive blocks it sends none, and the service manager ends the process.
+// PingWatchdog sends watchdog keep-alives until ctx is done, if the watchdog is enabled. It sends one each time that alive
+// returns nil. While alive blocks it sends none, and the service manager kills the process.
 func (n *notifier) Live(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
 		timeutil.Every(ctx, n.every/3, func() {
@@ -85,7 +84,6 @@ func (n *notifier) Live(ctx context.Context, alive func(context.Context) error) 
 	}
 }
 
-// Close closes the connection.
 func (n *notifier) Close() {
 	if n != nil {
 		_ = n.conn.Close()

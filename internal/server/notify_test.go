@@ -21,8 +21,7 @@ func (m *fakeServiceManager) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The watchdog gets no sign of life while a loop of the node is stuck, and gets them again once the loop goes
-// on.
+// Watchdog keep-alives stop while the node's liveness check blocks, and resume when it returns.
 func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,7 +52,7 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	})
 }
 
-// The service manager does not give up on a node that takes hours to open its data.
+// A node that takes hours to open its data keeps extending the service manager's startup timeout.
 func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,31 +17,31 @@ import (
 // Addresses is the content of a server's ready file.
 type Addresses struct {
 	HTTP    string           `json:"http"`             // URL of the listener; empty without one
-	Issuer  string           `json:"issuer,omitzero"`  // of a gate: the URL in the provider's record; of a connector: its url
-	Wallet  string           `json:"wallet,omitzero"`  // of the wallet's host: the URL for browsers
-	Key     string           `json:"key,omitzero"`     // of a witness or an auditor, for trust files
-	Zone    string           `json:"zone,omitzero"`    // of the keeper: the URL of the root zone
-	API     string           `json:"api,omitzero"`     // of a connector: the URL for applications
-	Admin   string           `json:"admin,omitzero"`   // unix:PATH; of a node also host:port, or off
-	Monitor string           `json:"monitor,omitzero"` // URL
-	Country registry.Country `json:"country,omitzero"` // of a node
+	Issuer  string           `json:"issuer,omitzero"`  // gate: the URL in the provider's record; connector: its url setting
+	Wallet  string           `json:"wallet,omitzero"`  // wallet host only: the URL for browsers
+	Key     string           `json:"key,omitzero"`     // witness or auditor only: its key for trust files
+	Zone    string           `json:"zone,omitzero"`    // keeper only: the URL of the root zone
+	API     string           `json:"api,omitzero"`     // connector only: the URL for applications
+	Admin   string           `json:"admin,omitzero"`   // admin socket: unix:PATH; for a node also host:port or off
+	Monitor string           `json:"monitor,omitzero"` // URL of the monitoring listener
+	Country registry.Country `json:"country,omitzero"` // node only
 }
 
-// Write writes the ready file, completely or not at all, so that a waiting program never reads a part of it. path may be empty.
+// Write writes the ready file atomically, so that a waiting program never reads a partial file. It does nothing if path is empty.
 func (a Addresses) Write(path string) error {
 	text, err := wire.Encode(a)
 	if path == "" || err != nil {
 		return err
 	}
 
-	err = durable.WriteVia(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644) // other users may wait for it
+	err = durable.WriteVia(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644) // other users may poll the file
 	if err != nil {
 		return fmt.Errorf("--ready-file: %w", err)
 	}
 	return nil
 }
 
-// unfinished returns the path at which the ready file is written, before it is renamed.
+// unfinished returns the temporary path at which the ready file is written before it is renamed.
 func unfinished(path string) string {
 	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".new")
 }
@@ -54,7 +54,7 @@ func (p *Process) ClearReadyFile() error {
 	}
 
 	probe := unfinished(p.ReadyFile)
-	_ = os.Remove(probe) // it may be a link, and Create follows none
+	_ = os.Remove(probe) // it may be a symlink, which Create does not follow
 	err := errors.Join(removeReadyFile(p.ReadyFile), durable.Create(probe, nil, 0o644))
 	if err == nil {
 		return os.Remove(probe)
@@ -68,7 +68,7 @@ func (p *Process) ClearReadyFile() error {
 }
 
 func removeReadyFile(path string) error {
-	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) { // as for an empty path
+	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) { // an empty path also yields ErrNotExist
 		return err
 	}
 	return nil

@@ -1,7 +1,7 @@
-// Package server runs every server of dcann as a process: signals, reload, systemd, the ready file, memory, and a shutdown that
-// cannot hang. It knows no command line.
+// Package server manages the process lifecycle of every dcann server: signals, reload, systemd, the ready file, memory limits,
+// and a shutdown that cannot hang. It does not depend on the command line.
 //
-// Start reading at [Run]. A node is a [Server] itself, and each other server is an [HTTP] with its own [Parts].
+// Start reading at [Run]. A node implements [Server] directly. Every other server is an [HTTP] with its own [Parts].
 package server
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// Server is an open server.
+// Server is a server that has been opened, and whose lifecycle Run manages.
 type Server interface {
 	// Run serves until ctx is done, then drains, and returns nil. It returns earlier if the server fails or has finished its work.
 	Run(ctx context.Context) error
@@ -26,47 +26,48 @@ type Server interface {
 	Close() error
 	// Ready is closed when the ready file may be written.
 	Ready() <-chan struct{}
-	// Broken is closed when the server has failed for good. Run should then return.
+	// Broken is closed when the server has failed permanently. Run should then return.
 	Broken() <-chan struct{}
-	// Alive returns an error, or blocks, while the server hangs.
+	// Alive is the watchdog's liveness check. It returns an error, or blocks, while the server is hung.
 	Alive(context.Context) error
-	// Reload makes the server look for new certificates. It does not wait.
+	// Reload tells the server to check for new certificates. It does not block.
 	Reload()
 	Addresses() Addresses
 }
 
-// Process describes the process of a server.
+// Process holds the process-level settings and hooks with which Run runs a server.
 type Process struct {
 	Name, Version string
-	Env           map[string]string // has the variables of systemd and of the Go runtime
+	Env           map[string]string // environment, for the variables of systemd and the Go runtime
 	Log           *slog.Logger
 	ReadyFile     string // a path, or ""
 
-	// At a stop, the server drains for Delay, and then gives the requests under way Grace to end.
+	// On shutdown, the server drains for Delay, and then waits up to Grace for in-flight requests.
 	Delay, Grace time.Duration
 
-	Ballast      int   // how many bytes of garbage it may make between two collections, beyond Go's own choice
-	WaitsForDisk bool  // its requests read from a large store, so it needs more threads than a small machine has processors
-	MemoryLimit  int64 // Run sets it before it opens the server; 0 if there is none
+	Ballast      int   // size of the GC ballast in bytes, which makes collections rarer
+	WaitsForDisk bool  // requests read from a large store, so raise GOMAXPROCS on small machines
+	MemoryLimit  int64 // in bytes, or 0 for none; set by Run before it opens the server
 
-	Watched      bool // systemd waits for its messages: it must not start if it cannot send them, and ends sooner if broken
-	ReportsEarly bool // it sends READY=1 as soon as it is open, and not with the ready file
+	Watched      bool // systemd expects notifications: refuse to start without them, and exit sooner if broken
+	ReportsEarly bool // send READY=1 once the server is open, instead of with the ready file
 
-	OnReady func(Addresses) // is called once the ready file is written
-	Exit    func()          // ends the process
+	OnReady func(Addresses) // called once the ready file is written
+	Exit    func()          // terminates the process
 }
 
-// How much longer than its settings say a server may take to end: if it is broken and Watched, and otherwise.
+// Extra shutdown time, on top of the configured times, before the process is terminated. brokenGrace applies to a broken server
+// with NotifyRequired, and stopGrace to all other cases.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
 )
 
-// Run opens a server, runs it until ctx is done or it ends by itself, and closes it. If that hangs, Run calls p.Exit.
-// open must call p.ClearReadyFile once it has locked its directory. Before that, the file may be a running server's.
+// Run opens a server, runs it until ctx is done or it stops by itself, and closes it. If the shutdown hangs, Run calls p.Exit.
+// open must call p.ClearReadyFile, but only after locking its directory: until then, the file may belong to a running server.
 func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
+	signal.Notify(hangups, syscall.SIGHUP) // never reset: SIGHUP must not kill a server during shutdown either
 	manager, err := newNotifier(p.Env)
 	if err != nil && p.Watched {
 		return errtag.UsageError{Err: err}
@@ -93,7 +94,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	case err != nil:
 		return err
 	}
-	brokenLimit := limit // an auditor that ends with a finding still flushes its state
+	brokenLimit := limit // an auditor that stops on a finding needs time to flush its state
 	if p.Watched {
 		brokenLimit = p.Grace + brokenGrace
 	}
@@ -104,7 +105,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	supervision.Go(func() { manager.Live(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
-		stop(unannounced) // after an error, nobody would learn that the server is ready
+		stop(unannounced) // stop if the ready file failed: nobody would learn that the server is ready
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 
@@ -115,7 +116,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	return errors.Join(err, s.Close())
 }
 
-// supervise announces the server when it is ready, and passes each SIGHUP on, until ctx is done.
+// supervise announces the server when it is ready, and reloads it on each SIGHUP, until ctx is done.
 func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, hangups <-chan os.Signal) error {
 	if p.ReportsEarly {
 		manager.Ready(s.Addresses().HTTP)
@@ -132,7 +133,7 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 			s.Reload()
 		case <-ready:
 			ready = nil
-			p.overlapDiskWaits() // not earlier: more threads slow down the loading of the state
+			p.overlapDiskWaits() // not earlier: more threads slow down loading the state
 			addresses := s.Addresses()
 			if err := addresses.Write(p.ReadyFile); err != nil {
 				return err
@@ -143,7 +144,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 	}
 }
 
-// exitIfHung ends the process unless the server has ended within limit after begun. All that it has acknowledged is on disk.
+// exitIfHung terminates the process unless ended is closed within limit after begun is closed. This is safe because everything
+// that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:
@@ -153,7 +155,7 @@ func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit t
 	select {
 	case <-time.After(limit):
 		p.Log.Error("the server cannot shut down, most likely because its disk hangs: the process is ended",
-			"stopped_by", context.Cause(ctx)) // the command no longer prints it
+			"stopped_by", context.Cause(ctx)) // after Exit, the command cannot print the cause
 		p.Exit()
 	case <-ended:
 	}

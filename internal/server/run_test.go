@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/httpservice"
 )
 
-// TestMain makes the runtime's channels for signals, which must belong to no bubble.
+// TestMain initializes the runtime's signal channels, which must be created outside any synctest bubble.
 func TestMain(m *testing.M) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	m.Run()
@@ -29,9 +29,9 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 	const afterStop = delay + grace + stopGrace
 	for _, row := range []struct {
 		name, hangs string
-		fails       bool // a job fails, and nobody stops the server
+		fails       bool // a job fails, and the server gets no stop signal
 		watched     bool
-		takes, want time.Duration // how long the step blocks, and when the process is ended; 0: never
+		takes, want time.Duration // how long the step blocks, and when Exit is expected (0: never)
 	}{
 		{name: "opening", hangs: "open", takes: time.Hour, want: afterStop},
 		{name: "a job", hangs: "run", takes: time.Hour, want: afterStop},

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A working key is probed rarely, because a hardware module may count or bill its signatures.
+// A working key is probed rarely, because a hardware security module may count or bill each signature.
 const (
 	signerProbeInterval = 10 * time.Second
 	signerRetryInterval = time.Second
 )
 
-// signerProbeText is no JWS, JSON or checkpoint, so its signature means nothing.
+// signerProbeText is not a valid JWS, JSON document or checkpoint, so its signature cannot be misused.
 const signerProbeText = "dcann tests that this key can sign"
 
 // signerProbe makes test signatures with the keys that a server has in an ssh-agent.
@@ -26,7 +26,7 @@ type signerProbe struct {
 	keys []jws.PrivateKey
 	log  *slog.Logger
 
-	failure atomic.Pointer[error] // nil while all keys sign
+	failure atomic.Pointer[error] // nil while all keys can sign
 }
 
 // err returns why the last probe failed, or nil. It never waits for the agent.
@@ -37,11 +37,11 @@ func (p *signerProbe) err() error {
 	return nil
 }
 
-// probe tests each key, and logs the beginning and the end of a fault.
+// probe signs with each key, and logs when signing starts to fail or recovers.
 func (p *signerProbe) probe() {
 	for _, key := range p.keys {
 		_, err := key.Sign([]byte(signerProbeText))
-		if errors.Is(err, keyfile.ErrAgentBusy) { // it signs for others, so the server must stay in service
+		if errors.Is(err, keyfile.ErrAgentBusy) { // the agent is serving other requests, so stay in service
 			p.log.Warn("the server refuses some requests that need a signature", "error", err)
 		} else if err != nil {
 			if before := p.failure.Swap(&err); before == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A server that is not ready gets no requests, so a busy agent would otherwise cause an outage.
+// A server that is not ready gets no requests, so treating a busy ssh-agent as a failure would cause an outage.
 func TestBusyAgentLeavesTheServerReady(t *testing.T) {
 	for refusal, ready := range map[error]bool{keyfile.ErrAgentBusy: true, io.EOF: false} {
 		key := jws.ExternalKey(jws.PublicKey{}, func([]byte) ([]byte, error) { return nil, refusal })

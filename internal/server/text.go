@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// Text answers with one line of plain text, which no cache may keep.
+// WriteText responds with one line of uncacheable plain text.
 func Text(w http.ResponseWriter, status int, line string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")

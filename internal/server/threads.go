@@ -2,21 +2,21 @@ package server
 
 import "runtime"
 
-// minProcs is the least GOMAXPROCS of a server that waits for its disk.
+// minProcs is the minimum GOMAXPROCS for a server with WaitsForDisk.
 const minProcs = 8
 
-// overlapDiskWaits raises GOMAXPROCS on a machine with few processors, unless the operator has set it.
+// overlapDiskWaits raises GOMAXPROCS on a machine with few cores, unless the operator has set it.
 //
-// A read from an SSD usually ends before Go's scheduler notices that the thread is waiting. So the thread keeps its place among
-// the GOMAXPROCS that may run. With two places, two such reads stop the whole server, although its processors are idle.
+// An SSD read usually completes before Go's scheduler notices that the thread is blocked, so the thread keeps occupying one of
+// the GOMAXPROCS slots. With two slots, two such reads stall the whole server although its cores are idle.
 func (p *Process) overlapDiskWaits() {
 	if p.WaitsForDisk && needsMoreProcs(p.Env["GOMAXPROCS"], runtime.GOMAXPROCS(0), runtime.NumCPU()) {
 		runtime.GOMAXPROCS(minProcs)
 	}
 }
 
-// needsMoreProcs is false if Go has lowered GOMAXPROCS for a cgroup's CPU limit. More threads would use up that quota early in each
-// period, and the kernel would then pause them all.
+// needsMoreProcs reports whether to raise GOMAXPROCS. It returns false if Go has lowered GOMAXPROCS for a cgroup's CPU limit:
+// more threads would use up the quota early in each period, and the kernel would then throttle them all.
 func needsMoreProcs(setting string, procs, processors int) bool {
 	limited := procs < processors
 	return setting == "" && !limited && procs < minProcs

@@ -2,8 +2,7 @@ package server
 
 import "testing"
 
-// A node raises a low GOMAXPROCS (procs), unless the operator has set that variable (setting), or Go has lowered it below the
-// number of processors for a CPU limit.
+// A node raises a low GOMAXPROCS, unless the operator has set that variable, or Go has lowered it for a CPU limit.
 func TestOnlyASmallMachineGetsMoreProcs(t *testing.T) {
 	for _, c := range []struct {
 		name, setting     string

@@ -22,15 +22,15 @@ import (
 
 // Field is one setting.
 type Field struct {
-	Name  string        // of the flag: tls-cert for TLSCert, unless the tag flag gives another
+	Name  string        // flag name: tls-cert for TLSCert, unless the `flag` tag overrides it
 	Value reflect.Value // settable if Fields was given a pointer
 	Tag   reflect.StructTag
 }
 
-// wordBreak matches the letters on both sides of a break between two words of a Go name.
+// wordBreak matches the letters on both sides of a word boundary in a camel-case name.
 var wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
 
-// Fields returns the fields that have the tag help, default or setting, in the order of their declaration.
+// Fields returns the fields that have a `help`, `default` or `setting` tag, in declaration order.
 func Fields(settings any) (all []Field) {
 	value := reflect.Indirect(reflect.ValueOf(settings))
 	for _, field := range reflect.VisibleFields(value.Type()) {
@@ -43,7 +43,7 @@ func Fields(settings any) (all []Field) {
 	return all
 }
 
-// Is reports whether the tag setting lists this word.
+// HasOption reports whether the field's comma-separated `setting` tag contains word.
 func (f Field) Is(word string) bool {
 	return slices.Contains(strings.Split(f.Tag.Get("setting"), ","), word)
 }
@@ -55,7 +55,7 @@ func (f Field) ApplyDefault() {
 	}
 }
 
-// WithDefaults returns a copy of a struct in which each setting that was zero has its default.
+// WithDefaults returns a copy of a struct with each zero setting replaced by its default.
 func WithDefaults[T any](settings T) T {
 	for _, f := range Fields(&settings) {
 		f.ApplyDefault()
@@ -63,8 +63,8 @@ func WithDefaults[T any](settings T) T {
 	return settings
 }
 
-// Validate returns an error for the first number that is out of its bounds. It does not apply the tag default, so the caller
-// decides whether 0 means that default or is a mistake.
+// Validate returns an error for the first numeric setting that is out of bounds. It does not apply defaults, so the caller
+// decides whether 0 means the default or is a mistake.
 func Validate(settings any) error {
 	for _, f := range Fields(settings) {
 		isUnset := f.Value.IsZero() && f.DescribesDefault()
@@ -78,13 +78,15 @@ func Validate(settings any) error {
 	return nil
 }
 
-// DescribesDefault reports whether the help states the default in words. The code that uses the setting then interprets 0.
+// HelpDescribesDefault reports whether the help text states the default in words. The code that uses such a setting interprets 0
+// itself.
 func (f Field) DescribesDefault() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
 
 // IsNumber reports whether the setting is a number, a size or a duration.
 func (f Field) IsNumber() bool { return f.Value.CanConvert(floatType) }
 
-// isOff reports whether a number has the value of the tag never. If that is negative, so does any negative number.
+// isOff reports whether a numeric setting is disabled, that is, equal to its `never` tag. If that tag is negative, any negative
+// value disables the setting.
 func (f Field) isOff() bool {
 	never := f.Tag.Get("never")
 	if never == "" {
@@ -94,7 +96,7 @@ func (f Field) isOff() bool {
 	return n == off || n < 0 && off < 0
 }
 
-// checkBounds says what is expected of a number, or returns "" if it is within its bounds.
+// checkBounds returns a description of the valid range if the value is out of bounds, and "" otherwise.
 func (f Field) checkBounds() (advice string) {
 	n, least, most := number(f.Value), f.Tag.Get("min"), f.Tag.Get("max")
 	lower := cmp.Or(least, "0")
@@ -119,8 +121,8 @@ func (f Field) checkBounds() (advice string) {
 	return advice
 }
 
-// Shared returns the shared settings as text, by name. Nodes of different releases compare these texts, so their form must not
-// change. A path counts only as set or not, since it may differ between machines.
+// SharedValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases compare
+// these strings, so their format must not change. A path is only reported as "set", since it may differ between machines.
 func Shared(settings any) map[string]string {
 	texts := map[string]string{}
 	for _, f := range Fields(settings) {

@@ -1,7 +1,7 @@
-// Package skew compares this machine's clock with a server's, as the header Date states it.
+// Package skew compares this machine's clock with a server's, using the HTTP Date header.
 //
-// Date is not signed. Use it to date what others will check, and to explain a refusal. Never judge the age of a proof by it:
-// whoever replays an old proof can also send an old Date.
+// The header is not signed. Use it to timestamp data that others will verify, and to explain a rejection. Never use it to check a
+// proof's age: an attacker who replays an old proof can also send an old Date.
 package skew
 
 import (
@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// tolerance is the largest offset that counts as none.
+	// tolerance is the largest clock offset that is ignored.
 	tolerance = 15 * time.Second
 
-	// maxCorrection is the largest offset that Correct applies. No proof verifies by a clock that is further off, so a larger
-	// correction could only pass a server's wrong time on.
+	// maxCorrection is the largest offset that CorrectedTime applies. Proofs do not verify against a clock that is further off,
+	// so a larger correction could only propagate a server's wrong time.
 	maxCorrection = 10 * time.Minute
 )
 
-// Clock estimates a server's time from its latest response. The zero value is ready, and safe for concurrent use.
+// Clock estimates a server's time from its latest response. The zero value is ready to use. It is safe for concurrent use.
 type Clock struct {
-	ahead atomic.Pointer[time.Duration] // of time.Now; nil before the first response
+	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
 }
 
-// Observe reads the header of a response that has just arrived. sent is when its request began. A response that may come
-// from a cache is ignored.
+// Observe updates the estimate from the headers of a response that has just arrived. sent is when the request was sent. Responses
+// that may come from a cache are ignored.
 func (c *Clock) Observe(sent time.Time, header http.Header) {
 	date, err := http.ParseTime(header.Get("Date"))
 	if err != nil || header.Get("Age") != "" || strings.Contains(header.Get("Cache-Control"), "max-age") {
@@ -43,7 +43,7 @@ func (c *Clock) Observe(sent time.Time, header http.Header) {
 	c.ahead.Store(&ahead)
 }
 
-// Now returns the server's time. known is false until a response has stated it.
+// Now returns the estimated server time. known is false until a response with a Date header has been observed.
 func (c *Clock) Now() (now time.Time, known bool) {
 	ahead := c.ahead.Load()
 	if ahead == nil {
@@ -52,12 +52,12 @@ func (c *Clock) Now() (now time.Time, known bool) {
 	return time.Now().Add(*ahead), true
 }
 
-// Source is a Clock, or a client that has one.
+// Source provides a server's estimated time. It is a Clock, or a client that contains one.
 type Source interface {
 	Now() (now time.Time, known bool)
 }
 
-// Reading is one moment on both clocks. They are equal if the offset is small or unknown.
+// Reading is the same moment on the local and the server clock. The two times are equal if the offset is small or unknown.
 type Reading struct {
 	Local  time.Time
 	Server time.Time
@@ -75,7 +75,7 @@ func Read(local time.Time, server Source) Reading {
 // Differs reports whether the clocks disagree.
 func (r Reading) Differs() bool { return !r.Local.Equal(r.Server) }
 
-// Correct returns the server's time, or the local time if they are more than ten minutes apart.
+// CorrectedTime returns the server's time, or the local time if the clocks are more than ten minutes apart.
 func (r Reading) Correct() time.Time {
 	if r.Local.Sub(r.Server).Abs() > maxCorrection {
 		return r.Local
@@ -83,8 +83,8 @@ func (r Reading) Correct() time.Time {
 	return r.Server
 }
 
-// Explain adds to err by how much the clocks disagree, if they do. server names the other side, such as "registry".
-// err may be nil.
+// AnnotateError appends the clock offset to err if the clocks disagree. server names the other side, such as "registry". err may
+// be nil.
 func (r Reading) Explain(err error, server string) error {
 	if err == nil || !r.Differs() {
 		return err
@@ -98,7 +98,7 @@ func (r Reading) Explain(err error, server string) error {
 		"If it is correct, tell the %[4]s's operator", err, inWords(r.Local.Sub(r.Server).Abs()), direction, server)
 }
 
-// inWords rounds d to the largest unit of which it has about two or more.
+// inWords formats d in days, hours, minutes or seconds, using the largest unit that gives about two or more.
 func inWords(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

@@ -1,5 +1,5 @@
-// Package stall limits the wait for a party that does not answer, without failing one that is only slow. Hedge
-// is for a question that any of several nodes can answer. Watch, Transport and Idle are for a call that may take any time.
+// Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use Hedge for a request
+// that any of several nodes can serve. Use Watch, Transport or Idle for a call of unbounded duration.
 package stall
 
 import (
@@ -8,26 +8,26 @@ import (
 	"time"
 )
 
-// HedgeDelay is how long a node may be silent before Hedge asks the next one too.
+// HedgeDelay is how long a node may show no progress before Hedge also tries the next node.
 const HedgeDelay = 2 * time.Second
 
-// Try asks one node, and reports whether its answer settles the question. It returns soon after ctx ends. Each call
-// of alive gives the node a new HedgeDelay; alive is safe for concurrent use.
+// Attempt sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
+// return soon after ctx is done. Each call to alive restarts the node's HedgeDelay; alive is safe for concurrent use.
 type Try func(ctx context.Context, node int, alive func()) (settled bool)
 
-// Hedge asks the nodes 0 to n-1 in turn, beginning with first. It returns the node that has settled the question,
-// or -1. After a failure it asks the next node at once. After a silence it asks the next node too, and the silent
-// one can still win. While it waits for a silent node, it asks the failed ones again, once in each HedgeDelay: they
-// may be electing its successor.
+// Hedge tries the nodes 0 to n-1 in turn, starting with first. It returns the node that gave a final response, or -1. After a
+// failure it tries the next node at once. If a node stalls for HedgeDelay, it tries the next node in parallel, and the stalled
+// node can still win. While it waits for a stalled node, it retries the failed nodes once per HedgeDelay, because they may be
+// electing the stalled node's successor.
 //
-// Tries of different nodes can run at the same time, those of one node cannot. All have ended when Hedge returns.
-// Unless a node is silent, they run on the caller's goroutine.
+// Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
+// returns. Unless a node stalls, they run on the caller's goroutine.
 func Hedge(ctx context.Context, n, first int, try Try) int {
 	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
 }
 
-// HedgeIf is Hedge with a condition: after a node's silence, the next one is asked only once allowed returns true for the silent one,
-// or that has failed. allowed is called repeatedly.
+// HedgeIf is like Hedge, but when a node stalls, it tries the next node only once allowed returns true for the stalled node, or
+// the stalled attempt fails. allowed is called repeatedly.
 func HedgeIf(ctx context.Context, n, first int, try Try, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
@@ -41,7 +41,7 @@ type hedge struct {
 	allowed func(silent int) bool
 }
 
-// inTurn asks the nodes of order. failed has the nodes that were asked before.
+// inTurn tries the nodes in order, and returns the winner or -1. failed lists the nodes that have already been tried.
 func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	for i, node := range order {
 		winner, hedged := h.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
@@ -52,7 +52,7 @@ func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	return -1
 }
 
-// one asks a node. If that is silent, it also asks the others, and hedged is true.
+// one tries a single node. If that node stalls, it also tries the others, and returns hedged = true.
 func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
 	if len(rest)+len(failed) == 0 {
 		if h.try(ctx, node, func() {}) {
@@ -91,7 +91,8 @@ func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner in
 	return other, hedged
 }
 
-// awaitPermission waits until hedging is allowed, or the silent node's try has ended. It returns false if the question is settled.
+// awaitPermission waits until hedging is allowed, or the stalled node's attempt has returned. It returns false if there already
+// is a final response.
 func (h hedge) awaitPermission(ctx context.Context, silent int, ended <-chan struct{}) bool {
 	for !h.allowed(silent) {
 		if !sleep(ended, HedgeDelay/20) {

@@ -12,11 +12,10 @@ import (
 type Idle struct {
 	Next    http.RoundTripper
 	Limit   time.Duration
-	Stalled error                              // the error of a request that Idle has cancelled
-	Broken  func(host string, err error) error // if set, it converts an error in the response body
+	Stalled error                              // returned for a request that Idle has cancelled
+	Broken  func(host string, err error) error // optional; converts an error from reading the response body
 }
 
-// RoundTrip implements http.RoundTripper.
 func (t Idle) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stalled := func() { cancel(t.Stalled) }

@@ -7,32 +7,32 @@ import (
 	"time"
 )
 
-// Activity records when something last arrived from a party. The zero value is ready, and is safe for concurrent use.
+// Activity records when data last arrived from a peer. The zero value is ready to use. It is safe for concurrent use.
 type Activity struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
-// Note records that something has arrived now.
+// Touch records that data has just arrived.
 func (a *Activity) Note() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.last = time.Now()
 }
 
-// SilentFor returns the time since the last arrival.
+// IdleFor returns the time since the last call to Touch.
 func (a *Activity) SilentFor() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.last)
 }
 
-// WithTimeout returns a context that ends when all parties have been silent for limit, counted from now at the earliest. Its
-// cause then wraps an Error and context.DeadlineExceeded. Call stop when the wait is over.
+// WithTimeout returns a context that is cancelled once all parties have been idle for limit, but no sooner than limit from now.
+// Its cause then wraps an Error and context.DeadlineExceeded. Call stop when the wait is over.
 func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
-	var mu sync.Mutex // guards clock, and orders its reset and stop
+	var mu sync.Mutex // guards clock, and serializes its Reset and Stop
 	var clock *time.Timer
 	check := func() {
 		silent := limit

@@ -8,7 +8,7 @@ import (
 // timer runs a function at most once, on a goroutine that its owner waits for.
 type timer struct {
 	delay    time.Duration
-	panicked chan any // gets one value when the function has ended
+	panicked chan any // receives the function's panic value, or nil, when it returns
 
 	mu    sync.Mutex
 	clock *time.Timer
@@ -23,7 +23,7 @@ func after(delay time.Duration, f func()) *timer {
 	return t
 }
 
-// postpone begins the delay anew, unless it is over.
+// postpone restarts the delay, unless the timer has already fired.
 func (t *timer) postpone() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -32,8 +32,8 @@ func (t *timer) postpone() {
 	}
 }
 
-// stop cancels the function, or waits for its end. Call it once. A panic of the function goes on here, where the
-// owner can recover it.
+// stop cancels the function, or waits for it to return if it has started. Call stop only once. If the function panicked, stop
+// re-panics on the owner's goroutine, where the panic can be recovered.
 func (t *timer) stop() (ran bool) {
 	t.mu.Lock()
 	ran = !t.clock.Stop()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Error says for how long a party has been silent.
+// Error reports that a peer has been unresponsive for this duration.
 type Error time.Duration
 
 func (e Error) Error() string { return "silent for " + time.Duration(e).String() }
@@ -21,8 +21,8 @@ func Is(err error) bool {
 	return ok
 }
 
-// Every calls f again and again, after a pause each time, until ctx ends or stop is called. stop waits for f; call
-// it once.
+// Every calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return; call it
+// only once.
 func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
@@ -37,20 +37,21 @@ func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (s
 	}
 }
 
-// steps is the number of parts in which a Watcher counts its limit. A pause of this process counts as one of them.
+// steps is the number of ticks into which a Watcher divides its limit. Counting ticks means that a pause of this process, however
+// long, uses up only one.
 const steps = 10
 
-// Watcher ends a call whose party gives no sign of life. It is safe for concurrent use.
+// Watcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.
 type Watcher struct {
-	// Stop ends the watch and the call's context.
+	// Stop stops watching, and cancels the call's context.
 	Stop func()
 
 	cause  func() error
-	silent atomic.Int32 // steps since the last sign of life
+	silent atomic.Int32 // ticks since the peer last responded
 }
 
-// Watch returns the context for a call that may take any time while its party is alive. The context ends when no
-// ping has succeeded for limit. A call that takes less than a tenth of limit causes no ping.
+// Watch returns the context for a call that may take any time as long as its peer is alive. The context is cancelled when no ping
+// has succeeded for limit. A call that takes less than a tenth of limit causes no ping.
 func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
@@ -74,10 +75,11 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 	return ctx, w
 }
 
-// Explain returns the error of the call, or an Error if the watch has ended it.
+// TranslateError returns an Error if the Watcher cancelled the call that failed with err, and otherwise err.
 func (w *Watcher) Explain(err error) error { return explain(err, w.cause()) }
 
-// explain returns err, or the cause with which a call's context has ended, if that is a silence.
+// explain returns cause, the cancellation cause of a call's context, if the call failed because of a stall. Otherwise it returns
+// err.
 func explain(err, cause error) error {
 	if err != nil && err != io.EOF && Is(cause) {
 		return cause
@@ -85,14 +87,13 @@ func explain(err, cause error) error {
 	return err
 }
 
-// Transport watches each request until its answer is closed. A sign of life is a byte of the answer, or any answer
-// of the same host to GET /livez.
+// Transport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit, until the response body is
+// closed. The server is responsive if it sends body data, or gives any response to GET /livez.
 type Transport struct {
 	Next  http.RoundTripper
-	Limit time.Duration // 0: none
+	Limit time.Duration // 0 means no limit
 }
 
-// RoundTrip implements http.RoundTripper.
 func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.Limit <= 0 {
 		return t.Next.RoundTrip(r)

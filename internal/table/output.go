@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// Output is the file with the results for the rows of a table. It appears only when it is whole. Until then the
-// results are in PATH.partial, and PATH.resume says how far they go, so that a later run goes on from there.
+// Output is a resumable file of per-row results. It appears at its path only when it is complete. Until then the results are in
+// PATH.partial, and PATH.resume records the progress, so that a later run can resume.
 type Output struct {
 	Progress
 
@@ -43,21 +43,21 @@ type Progress struct {
 	V      int            `json:"v"`
 	Began  time.Time      `json:"began"`
 	Saved  time.Time      `json:"saved"`  // when the last result was added; absent before 0.15.0
-	Rows   int            `json:"rows"`   // that have a result
-	Sum    []byte         `json:"sum"`    // of the task and these rows
-	Bytes  int64          `json:"bytes"`  // of their results
-	Counts map[string]int `json:"counts"` // the caller's
+	Rows   int            `json:"rows"`   // number of rows that have a result
+	Sum    []byte         `json:"sum"`    // hash of the task and those rows
+	Bytes  int64          `json:"bytes"`  // total size of their results
+	Counts map[string]int `json:"counts"` // the caller's counters
 }
 
 const progressVersion = 1
 
-// maxPause is how long after its last result a run can be resumed. It is well below a day, so that a nightly job
-// does not deliver the answers of the night before.
+// maxPause is how long after its last result a run can be resumed. It is well below a day, so that a nightly job does not deliver
+// the previous night's results.
 const maxPause = 6 * time.Hour
 
-// Create opens the output at path. task describes all that the results depend on, apart from the rows. If an earlier
-// run has results, Create takes their rows from next, and checks that task and rows are the same. If they are not,
-// or the results are old, it sets Discarded, and the caller must begin again with the first row.
+// CreateOutput opens the output at path. task describes everything that the results depend on, apart from the rows. If an earlier
+// run left results, CreateOutput consumes the corresponding rows from next, and checks that the task and the rows are unchanged.
+// If they differ, or the results are too old, it sets Discarded, and the caller must restart from the first row.
 func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
@@ -73,7 +73,7 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFlags, 0o600); err != nil {
 		return nil, errors.Join(fileowner.Explain(path+".partial", err), o.unlock())
 	}
-	fileowner.Give(o.file.Name()) // so that a job still runs after root has tried it in the job's directory
+	fileowner.Give(o.file.Name()) // so that a trial run as root does not break the job's later runs
 
 	if err := o.resume(task, next); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
@@ -81,7 +81,8 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	return o, nil
 }
 
-// lockSuffix names the file that is locked. Windows lets nobody else write or rename a locked file.
+// lockSuffix returns the suffix of the lock file. Windows needs a separate file, because a locked file cannot be written or
+// renamed through another handle there.
 func lockSuffix() string {
 	if runtime.GOOS == "windows" {
 		return ".lock"
@@ -128,8 +129,8 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 	return o.file.Truncate(o.Bytes)
 }
 
-// skip reads the progress of an earlier run, and the rows that it has results for. It takes that progress over, or
-// returns the reason not to.
+// skip parses an earlier run's progress from text, and consumes the rows that already have results. It adopts that progress, or
+// returns the reason for discarding it.
 func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
 	if err := formatversion.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
 		return "", err
@@ -172,9 +173,9 @@ func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cell
 
 func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
-// Save notes on disk that all results of these further rows are written.
+// Save durably records that the results for these additional rows have been written.
 func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err error) {
-	if len(rows) > 0 { // runs that fail at once must not keep old results alive
+	if len(rows) > 0 { // a run that adds nothing must not extend the life of old results
 		o.Saved = now
 	}
 	for _, row := range rows {
@@ -199,7 +200,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
-// Close ends the run. If the results are whole, they take the place of the file at path.
+// Close ends the run. If whole is true, the results are complete, and replace the file at path.
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {
@@ -218,8 +219,8 @@ func (o *Output) Close(whole bool) (err error) {
 	return hostfs.Remove(o.file.Name())
 }
 
-// copyInPlace delivers the results to a path that no rename can replace: a single file that is mounted into a container.
-// If that fails, the results stay for the next run.
+// copyInPlace copies the results over a path that rename cannot replace, such as a single file mounted into a container. If the
+// copy fails, the results are kept for the next run.
 func (o *Output) copyInPlace() error {
 	results, err := hostfs.Open(o.file.Name())
 	if err != nil {

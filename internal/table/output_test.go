@@ -71,8 +71,8 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 	}
 }
 
-// A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case changes one of
-// them: first is the first row, and progress replaces the content of that file.
+// A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case violates one of
+// these conditions. first is the first input row, and progress overwrites the progress file.
 func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 	tests := map[string]struct {
 		task, first, progress, want string
@@ -95,7 +95,7 @@ func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 			t.Errorf("%s: got %q and %+v, want %q and no progress", name, o.Discarded, o.Progress, tt.want)
 		}
 
-		// The new run can be resumed in its turn.
+		// The new run can itself be resumed.
 		fmt.Fprint(o, "new\n")
 		must(0, o.Save([]Row{{1, []string{tt.first}}}, nil, now))
 		must(0, o.Close(false))
@@ -107,7 +107,7 @@ func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 	}
 }
 
-// A long run can be resumed, but attempts that add no result do not extend the time for that.
+// The resume window starts at the last result, so a long run can be resumed, but attempts that add no result do not extend it.
 func TestOutputPauseCountsFromLastResult(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// expand puts two identifiers in place of $A and $B, and a digest in place of $D.
+// expand replaces $A and $B with two identifiers, and $D with a digest.
 var expand = strings.NewReplacer(
 	"$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{1}))),
 	"$B", string(registry.NewID("xz", registry.OpIDOf([32]byte{2}))),
@@ -142,7 +142,7 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 	}
 }
 
-// Cells keep their bytes, so a result may claim to be UTF-8 only if the list has shown that it is.
+// Cells keep their original bytes, so IsUTF8 may be true only if the sample shows that the file is UTF-8.
 func TestIsUTF8NeedsEvidence(t *testing.T) {
 	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
 	long := strings.Repeat(ascii, sampleBytes/4000+1)
@@ -169,8 +169,8 @@ func TestValueIsUTF8(t *testing.T) {
 	}
 }
 
-// The column of strands is the one that the flag names, or one with digests, or else one whose header says so. want counts
-// from 0, and -1 means that there is none.
+// The strand column is the one selected by the flag, else one that contains digests, else one with a matching header. want is its
+// 0-based index, or -1 for none.
 func TestFindLocatesStrandColumn(t *testing.T) {
 	tests := []struct {
 		text, columnFlag string
@@ -209,7 +209,8 @@ func TestWriterEscapesFormulas(t *testing.T) {
 	}
 }
 
-// FuzzTable checks that the rows of any table come in order, and that encoding/csv reads what is written of them.
+// FuzzTable checks that the rows of any table have increasing line numbers, and that encoding/csv can read back what Writer
+// writes.
 func FuzzTable(f *testing.F) {
 	for _, seed := range []string{"$A\n", "t;;\na;passport\n\"x\n\"\"y\";$A\n", "sep=|\n$A|\"a\" b", "1\t$A\r=2\t$B", "$A $D", "0\n;+"} {
 		f.Add(expand(seed), "")
@@ -259,7 +260,7 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
-// onlyAddsApostrophes reports whether written is cell, except for an apostrophe wherever a spreadsheet may begin a cell.
+// onlyAddsApostrophes reports whether written equals cell, apart from apostrophes inserted where a spreadsheet may start a cell.
 func onlyAddsApostrophes(cell, written string) bool {
 	mayAdd := true
 	for _, b := range []byte(written) {

@@ -18,10 +18,11 @@ var (
 	roundPrice               = regexp.MustCompile(`^[\d.]+,--? ?(€|EUR)?$`)
 )
 
-// AsText puts an apostrophe wherever a spreadsheet would find a formula in a cell. A negative number stays as it is.
+// EscapeFormulas inserts an apostrophe wherever a spreadsheet would find a formula in a cell. A negative number is unchanged.
 //
-// A spreadsheet that expects another separator than the file's does not see the cell's quotes. For it, a new cell begins after
-// each of its own separators and each line break. The browser wallet has the same rule, and both run testdata/text.json.
+// A spreadsheet that expects a different separator than the file uses ignores the cell's quotes, and starts a new cell after each
+// of its own separators and each line break. So formulas are escaped there too. The browser wallet has the same rule, and both
+// are tested with testdata/text.json.
 func AsText(cell string, separator rune) string {
 	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(strings.TrimLeft(cell, " ")) {
 		return cell

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// AsText adds apostrophes so that a spreadsheet does not run a cell as a formula. Its second argument is the file's
+// EscapeFormulas adds apostrophes so that a spreadsheet does not run a cell as a formula. Its second argument is the file's
 // separator.
 func TestAsTextVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/text.json")

@@ -16,12 +16,12 @@ type Writer struct {
 	Escape func(string) string
 
 	csv   *csv.Writer
-	names []string // of the table's columns
+	names []string // the input table's column names
 	added []string
 }
 
-// NewWriter returns a Writer for rows with this header and separator. It leaves out the columns that have the name of
-// an added one, because they are the result of an earlier run.
+// NewWriter returns a Writer for rows with this header and separator. It omits input columns that have the same name as an added
+// column, because they are results of an earlier run.
 func NewWriter(w io.Writer, separator string, header, added []string) *Writer {
 	out := csv.NewWriter(w)
 	if separator != "" && separator != " " {
@@ -30,10 +30,10 @@ func NewWriter(w io.Writer, separator string, header, added []string) *Writer {
 	return &Writer{csv: out, names: header, added: added}
 }
 
-// WriteHeader writes the first row.
 func (w *Writer) WriteHeader() error { return w.Write(w.names, w.added) }
 
-// Write writes a row. Each added cell stands below its name, however long the row is: cells beyond the header come last.
+// Write writes a row with its added cells. Input cells beyond the header's width come last, so that the added cells stay aligned
+// with their column names.
 func (w *Writer) Write(cells, added []string) error {
 	row := make([]string, 0, max(len(cells), len(w.names))+len(added))
 	for i, name := range w.names {
@@ -57,7 +57,6 @@ func (w *Writer) Write(cells, added []string) error {
 	return w.csv.Write(row)
 }
 
-// Flush writes what is buffered.
 func (w *Writer) Flush() error {
 	w.csv.Flush()
 	return w.csv.Error()

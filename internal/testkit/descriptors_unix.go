@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// withoutDescriptors returns the error of do, which runs while the process can open no file.
+// withoutDescriptors runs do with the open file limit set to 0, and returns its error.
 func withoutDescriptors(t *testing.T, do func() error) error {
 	t.Helper()
 	var limit syscall.Rlimit
@@ -27,8 +27,8 @@ func withoutDescriptors(t *testing.T, do func() error) error {
 	return do()
 }
 
-// ExpectHarmlessAdvice runs do while the process can open no file, so the test must not be parallel. The error must name that
-// cause, and neither claim damage nor advise giving up data.
+// ExpectNoDataLossAdvice runs do with the open file limit set to 0, so the test must not be parallel. It expects an error that
+// says "too many open files", and neither claims corruption nor advises discarding data.
 func ExpectHarmlessAdvice(t *testing.T, do func() error) {
 	t.Helper()
 	err := withoutDescriptors(t, do)

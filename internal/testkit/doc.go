@@ -1,9 +1,9 @@
-// Package testkit has what the tests of many packages need: keys (Key), waiting (Eventually), free ports
-// (Address), time (Virtual, AvoidMonthEnd) and other programs (Tool). The packages below it have processes and
-// larger fixtures. On Linux, a test program of the first tier that imports the kit skips fsync.
+// Package testkit provides common test helpers: keys (Key), polling (Eventually), free ports (FreeAddress), time (InVirtualTime,
+// AvoidMonthEnd) and external programs (Tool). Its subpackages provide processes and larger fixtures. On Linux, a test binary
+// that imports testkit skips fsync, unless it is built with the e2e tag.
 //
-// Only tests and the programs in scripts/e2e and scripts/ import the kit. Of this module, this package imports registry/jws
-// alone, so the tests inside any other package can use it without an import cycle.
+// Only tests and the programs in scripts/e2e and scripts/ import testkit. From this module, it imports only registry/jws and
+// internal/timeutil, so the internal tests of any other package can use it without an import cycle.
 package testkit
 
 // must panics on an error that only a mistake in the test can cause.

@@ -10,31 +10,31 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// Patience is how long Eventually and Until wait. It is long, because the machine may be busy.
+// WaitTimeout is how long Eventually and Until wait. It is long, because the machine may be busy.
 const Patience = 90 * time.Second
 
-// Eventually waits until ok returns true. If that takes longer than Patience, t fails with what.
+// Eventually waits until ok returns true. After WaitTimeout, it fails t with a message that includes what.
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	Until(t, Condition(what, ok))
 }
 
-// Until repeats try until it returns nil. If that takes longer than Patience, t fails with the last error.
+// Until retries try until it returns nil. After WaitTimeout, it fails t with the last error.
 func Until(t testing.TB, try func() error) {
 	t.Helper()
 	Within(t, Patience, try)
 }
 
-// Within is Until with another time limit.
-func Within(t testing.TB, patience time.Duration, try func() error) {
+// Within is like Until, with the given timeout.
+func Within(t testing.TB, timeout time.Duration, try func() error) {
 	t.Helper()
-	// t.Context would not do: it has ended when the cleanups of t run.
-	if err := Poll(context.Background(), patience, try); err != nil {
+	// Do not use t.Context, which is already cancelled when t's cleanups run.
+	if err := Poll(context.Background(), timeout, try); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// Condition turns ok into a function for Poll, whose error names what is awaited.
+// Condition adapts ok for Poll. While ok is false, the returned function fails with an error that includes what.
 func Condition(what string, ok func() bool) func() error {
 	return func() error {
 		if ok() {
@@ -44,9 +44,9 @@ func Condition(what string, ok func() bool) func() error {
 	}
 }
 
-// Poll repeats try, on the caller's goroutine, until it returns nil. When patience has passed or ctx has ended,
-// Poll returns an error that wraps the last one of try. In a synctest bubble it uses the bubble's clock.
-func Poll(ctx context.Context, patience time.Duration, try func() error) error {
+// Poll retries try, on the caller's goroutine, until it returns nil. When the timeout expires or ctx is done, Poll returns an
+// error that wraps try's last error. In a synctest bubble it uses the bubble's clock.
+func Poll(ctx context.Context, timeout time.Duration, try func() error) error {
 	for began := time.Now(); ; {
 		tried := time.Now()
 		err := try()
@@ -54,11 +54,12 @@ func Poll(ctx context.Context, patience time.Duration, try func() error) error {
 			return nil
 		}
 		waited := time.Since(began)
-		if waited > patience {
-			return fmt.Errorf("after %v: %w", patience, err)
+		if waited > timeout {
+			return fmt.Errorf("after %v: %w", timeout, err)
 		}
 
-		// The pause grows with the wait and with the cost of a try, so that polling leaves the processors to the servers.
+		// The pause grows with the time waited and with the cost of an attempt, so that polling does not starve the servers of
+		// CPU.
 		pause := min(max(2*time.Millisecond, waited/100, time.Since(tried)), 300*time.Millisecond)
 		if !timeutil.Sleep(ctx, pause) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)

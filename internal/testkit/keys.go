@@ -24,13 +24,14 @@ func SeededKey(seed []byte) jws.PrivateKey {
 	return must(jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
 }
 
-// Seed returns the 32 bytes that stand for a name in every run. Golden files depend on them.
+// Seed returns a deterministic 32-byte seed for name. Golden files depend on its value.
 func Seed(name string) []byte {
 	seed := sha256.Sum256([]byte("dcann test key " + name))
 	return seed[:]
 }
 
-// HighS returns the text of an ES256 message with the high form of its signature, as most libraries give half of the time.
+// HighS returns the compact form of an ES256 message with its signature in high-S form, which most libraries produce half of the
+// time.
 func HighS(m jws.Message) string {
 	header, payload, low := m.Parts()
 	s := new(big.Int).SetBytes(low[32:])

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The first tier does not wait for the machine's disk. The second tier, benchmarks and other programs do.
+// For speed, tests without the e2e tag skip fsync. E2E tests, benchmarks and other programs do not.
 func init() {
 	if testing.Testing() && !benchmarking() {
 		_ = skipSyncs() // without seccomp the tests just take longer
@@ -25,7 +25,7 @@ func skipSyncs() error {
 		{Code: isCall, K: unix.SYS_FSYNC, Jt: 2},
 		{Code: isCall, K: unix.SYS_FDATASYNC, Jt: 1},
 		{Code: result, K: unix.SECCOMP_RET_ALLOW},
-		{Code: result, K: unix.SECCOMP_RET_ERRNO}, // with the error 0
+		{Code: result, K: unix.SECCOMP_RET_ERRNO}, // errno 0, that is, success
 	}
 
 	runtime.LockOSThread() // both calls must come from one thread
@@ -34,7 +34,7 @@ func skipSyncs() error {
 		return err
 	}
 
-	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW // all threads, at full speed
+	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW // all threads, no speculation mitigation
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	if _, _, err := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(program))); err != 0 {
 		return err

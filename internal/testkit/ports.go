@@ -11,36 +11,36 @@ import (
 	"testing"
 )
 
-// The kit's ports lie below those of outgoing connections, so no connection takes one while its server is down.
-// They also lie below those that dcann demo picks.
+// Test ports lie below the ephemeral range, so that no outgoing connection takes a port while its server is down. They also lie
+// below the ports that dcann demo picks.
 const firstPort, portCount = 10000, 10000
 
-// Address returns a free TCP address on Loopback. Its port is reserved until t ends.
+// FreeAddress returns a free TCP address on Loopback. Its port is reserved until t ends.
 func Address(t testing.TB) string {
 	t.Helper()
 	return AddressOn(t, Loopback())
 }
 
-// AddressOn returns a free TCP address on host. Its port is reserved until t ends.
+// FreeAddressOn returns a free TCP address on host. Its port is reserved until t ends.
 func AddressOn(t testing.TB, host string) string {
 	t.Helper()
 	return net.JoinHostPort(host, strconv.Itoa(reserveFor(t, host, 0)))
 }
 
-// Port returns a free TCP port of 127.0.0.1, which is reserved until t ends.
+// FreePort returns a free TCP port on 127.0.0.1, which is reserved until t ends.
 func Port(t testing.TB) string {
 	t.Helper()
 	return strconv.Itoa(BasePort(t, 0))
 }
 
-// BasePort returns a number whose sum with each offset is a free TCP port of 127.0.0.1. These ports are
-// reserved until t ends.
+// BasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved until t
+// ends.
 func BasePort(t testing.TB, offsets ...int) int {
 	t.Helper()
 	return reserveFor(t, "127.0.0.1", offsets...)
 }
 
-// ReserveAddress is AddressOn for callers without a testing.TB. The port is reserved until the process ends.
+// ReserveAddress is like FreeAddressOn, for callers without a testing.TB. The port is reserved until the process exits.
 func ReserveAddress(host string) (string, error) {
 	port, _, err := reserve(host, 0)
 	if err != nil {
@@ -49,8 +49,8 @@ func ReserveAddress(host string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(port)), nil
 }
 
-// Loopback returns a random loopback address on Linux, where other programs hardly ever use the same one.
-// Other systems have only 127.0.0.1.
+// Loopback returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
+// 127.0.0.1.
 func Loopback() string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"
@@ -68,11 +68,11 @@ func reserveFor(t testing.TB, host string, offsets ...int) int {
 	return base
 }
 
-// A reservation holds the UDP ports that have the numbers of its TCP ports. A TCP server can start and restart
-// beside it, but the kit in another process cannot reserve the same number. The system frees it when the process ends.
+// A reservation claims TCP port numbers by binding the UDP ports with the same numbers. A TCP server can still start and restart
+// on the port, but testkit in another process cannot reserve it. The OS releases it when the process exits.
 type reservation []net.PacketConn
 
-// reserved keeps the sockets of all reservations from the garbage collector, which would close them.
+// reserved references the sockets of all reservations, so that the garbage collector does not close them.
 var reserved sync.Map
 
 func reserve(host string, offsets ...int) (base int, held reservation, err error) {
@@ -111,8 +111,7 @@ func (r reservation) release() {
 }
 
 func canListen(address string) error {
-	// A child that is forked meanwhile would keep the listener open until its exec. On macOS, net.Listen
-	// takes this lock itself.
+	// Block forks, because a child would keep the listener open until it calls exec. On macOS, net.Listen takes this lock itself.
 	if runtime.GOOS != "darwin" {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()

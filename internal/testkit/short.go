@@ -2,7 +2,7 @@ package testkit
 
 import "testing"
 
-// Long leaves a test out of its suite's short form.
+// SkipIfShort skips the test under -short.
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -10,7 +10,7 @@ func Long(t testing.TB) {
 	}
 }
 
-// Size returns the size of a benchmark. With -short it is tiny, and only shows that the benchmark works.
+// BenchSize returns a benchmark's problem size: usual, or tiny under -short, which only checks that the benchmark runs.
 func Size(usual, tiny int) int {
 	if testing.Short() {
 		return tiny

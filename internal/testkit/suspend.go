@@ -6,10 +6,10 @@ import (
 	"unsafe"
 )
 
-// AfterSuspend returns what the clocks show if the machine is suspended at now for d: the wall time has advanced, and the monotonic
+// AfterSuspend returns now as it would read after the machine was suspended for d: the wall time has advanced, but the monotonic
 // reading has not. With a negative d, it moves a stored time to before such a suspend.
 //
-// Package time offers no way to set the two apart, so this relies on the layout of time.Time, and checks the result.
+// Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
 func AfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
 	t.Helper()
 	later := now.Add(d)

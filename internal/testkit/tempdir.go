@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-// A socket's path has at most 103 bytes, and servers keep a socket in their data directory. The temporary directory of
-// macOS alone has 57 bytes. So tests use shortTempRoot in place of a temporary directory that is longer than maxTempRoot.
+// A Unix socket path has at most 103 bytes, and servers keep a socket in their data directory. On macOS, the temporary directory
+// alone takes 57 bytes. So tests use shortTempRoot if the temporary directory's path is longer than maxTempRoot.
 const (
 	maxTempRoot   = 23
 	shortTempRoot = "/tmp"
 )
 
-// t.TempDir and testscript follow GOTMPDIR. The product follows TMPDIR, and so still meets the machine's own directory.
-// A benchmark stays on the disk that its user has chosen.
+// Set only GOTMPDIR, which t.TempDir and testscript use. The product uses TMPDIR, so it is still tested with the machine's real
+// temporary directory. Benchmarks are exempt, so that they run on the disk that the user chose.
 func init() {
 	if testing.Testing() && !benchmarking() && isLong(tempRoot()) && isWritable(shortTempRoot) {
 		os.Setenv("GOTMPDIR", shortTempRoot)
@@ -43,7 +43,7 @@ func SocketDir(t testing.TB) string {
 
 func tempRoot() string { return cmp.Or(os.Getenv("GOTMPDIR"), os.TempDir()) }
 
-// isLong also measures the path behind symbolic links, because testscript resolves them.
+// isLong reports whether dir is longer than maxTempRoot, before or after resolving symbolic links, as testscript does.
 func isLong(dir string) bool {
 	resolved, _ := filepath.EvalSymlinks(dir) // t.TempDir reports a missing directory
 	return max(len(dir), len(resolved)) > maxTempRoot

@@ -45,7 +45,7 @@ func TestPoll(t *testing.T) {
 	})
 }
 
-// reserveAt asks only the system whether a port is taken, so it sees what another process would see.
+// reserveAt relies only on the OS to detect a taken port, so it sees what another process would see.
 func TestReservedPortIsNotGivenAgain(t *testing.T) {
 	address := must(ReserveAddress("127.0.0.1"))
 	_, port, _ := net.SplitHostPort(address)

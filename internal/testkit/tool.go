@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Tool returns the path of a program that a test of the second tier needs. It also finds the servers that Debian keeps
-// out of a user's PATH.
+// Tool returns the path of an external program that an e2e test needs, or fails t. It also searches /usr/sbin, which Debian omits
+// from a user's PATH.
 func Tool(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -18,7 +18,8 @@ func Tool(t testing.TB, name string) string {
 	return path
 }
 
-// Need fails the test if err says that a tool is missing. It does not skip: a skipped test looks like a passed one.
+// NeedTool fails the test with installation advice if err, the result of looking for a tool, is not nil. It does not skip,
+// because a skipped test looks like a passed one.
 func Need(t testing.TB, what string, err error) {
 	t.Helper()
 	if err != nil {

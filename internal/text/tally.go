@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Tally returns the most frequent name, the sum of the counts, and a text with all of them.
+// Tally returns the most frequent name, the sum of the counts, and a summary such as "3 a, 1 b".
 func Tally(counts map[string]int) (most string, total int, all string) {
 	var each []string
 	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {

@@ -1,4 +1,4 @@
-// Package text prepares the parts of a message for a person to read.
+// Package text formats parts of human-readable messages.
 package text
 
 import (
@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// Visible escapes everything in s that a terminal would act on instead of showing it: control characters,
-// line ends, and marks that change the direction of text. Otherwise a registry, or the author of a record,
-// could move the cursor, forge a line, or make one identifier look like another.
+// EscapeControls escapes everything in s that a terminal would interpret instead of displaying: control characters, line breaks,
+// and bidirectional text controls. Otherwise a registry, or the author of a record, could move the cursor, forge a line, or make
+// one identifier look like another.
 func Visible(s string) string {
 	at := strings.IndexFunc(s, func(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError })
 	if at < 0 {
@@ -35,7 +35,7 @@ func Visible(s string) string {
 	return b.String()
 }
 
-// VisibleLines applies Visible to each line of a text that dcann wrote itself.
+// EscapeLines applies EscapeControls to each line of a text that dcann wrote itself, and keeps the line breaks.
 func VisibleLines(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, line := range lines {
@@ -44,7 +44,7 @@ func VisibleLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// After returns lead and s, or nothing if s is empty.
+// PrefixIfSet returns lead + s, or "" if s is empty.
 func After(lead, s string) string {
 	if s == "" {
 		return ""
@@ -52,7 +52,7 @@ func After(lead, s string) string {
 	return lead + s
 }
 
-// Counted returns a number with its noun, such as "1 file" or "2 files".
+// Plural returns a number with its noun, such as "1 file" or "2 files".
 func Counted(n int, one, several string) string {
 	if n == 1 {
 		return "1 " + one

@@ -2,7 +2,8 @@ package text
 
 import "testing"
 
-// Visible escapes all that a terminal would act on: control characters, marks of text direction, and invalid UTF-8.
+// EscapeControls escapes everything that a terminal would interpret: control characters, bidirectional text controls, and invalid
+// UTF-8.
 func TestVisible(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{

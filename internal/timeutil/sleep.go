@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// This file waits for a time, or until a context ends.
-
-// Sleep waits for d, or until ctx ends. It reports whether ctx is still live, so a loop on it ends even if d is not positive.
+// Sleep waits for d, or until ctx is done. It returns false if ctx is done, even if d is not positive, so it can be a loop
+// condition.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -16,7 +15,7 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Every calls do at once, and again after each pause, until ctx is done.
+// Every calls do immediately, and then once per interval pause, until ctx is done.
 func Every(ctx context.Context, pause time.Duration, do func()) {
 	tick := time.Tick(pause)
 	for {

@@ -1,7 +1,7 @@
-// Package vfsutil has a node's crash-safe file operations, and reads the free space of a disk.
+// Package vfsutil provides a node's crash-safe file operations, and reads a disk's free space.
 //
-// Package durable does the writing on the real file system. The functions that take a vfs.FS do the same on Pebble's
-// file systems, including the in-memory ones with which tests simulate the loss of unsynced data.
+// On the real file system, package durable does the writing. The functions that take a vfs.FS do the same on Pebble's file
+// systems, including the in-memory ones that tests use to simulate the loss of unsynced data.
 package vfsutil
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// TemporarySuffix ends the names of files that a crash may leave half written. RemoveTemporary removes them.
+// TemporarySuffix is the name suffix of files that a crash may leave half written. RemoveTemporary removes them.
 const TemporarySuffix = ".tmp"
 
 // Replace atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
@@ -27,7 +27,7 @@ func Replace(path string, content []byte, mode fs.FileMode) error {
 	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
 }
 
-// ReplaceOn is Replace on a given file system, for example one of a test.
+// ReplaceOn is like Replace, on the given file system, such as a test's in-memory one.
 func ReplaceOn(on vfs.FS, path string, content []byte) error {
 	tmp := path + TemporarySuffix
 	f, err := on.Create(tmp, vfs.WriteCategoryUnspecified)

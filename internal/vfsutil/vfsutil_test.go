@@ -14,8 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// TestPowerFailure checks that directories and files which MakeDir and ReplaceOn made survive a power
-// failure, in which everything that was not synced is lost.
+// Directories and files created by MakeDir and ReplaceOn survive a power failure that loses all unsynced data.
 func TestPowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
@@ -38,8 +37,8 @@ func TestPowerFailure(t *testing.T) {
 	}
 }
 
-// TestDirectoriesThatCannotBeRead checks that a file can be made where this user may write, but not read. As root,
-// who may read everything, it shows only that the file is made.
+// A file can be created in a directory that is writable but not readable. Root can read any directory, so as root the test only
+// shows that the file is created.
 func TestDirectoriesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -65,7 +64,7 @@ func TestReplace(t *testing.T) {
 	if err := Replace(path, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(path+TemporarySuffix, nil, 0o600); err != nil { // as a crash leaves it
+	if err := os.WriteFile(path+TemporarySuffix, nil, 0o600); err != nil { // simulates a crash's leftover
 		t.Fatal(err)
 	}
 

@@ -4,22 +4,22 @@ import (
 	"sync/atomic"
 )
 
-// Version is the value that a counter had when it was read. A node increments the counter when one of its records changes.
+// Version is a snapshot of one change counter. A node increments a counter when a record that maps to its slot changes.
 type Version struct {
 	Slot  uint32
 	Value uint64
 }
 
-// Stamp records the versions of the records that an answer was built from. It is taken before the records are read,
-// so a change during the read makes the answer out of date immediately. The zero Stamp is never current. A Stamp is
-// valid only in this process, because the counters restart with it.
+// Stamp records the versions of the records that a response was built from. It is taken before the records are read, so a change
+// during the read immediately invalidates the response. The zero Stamp is never current. A Stamp is valid only in this process,
+// because the counters reset on restart.
 type Stamp struct {
 	n      int        // number of counters in inline and more
 	inline [4]Version // the first counters, stored without an allocation
 	more   []Version
 }
 
-// Include adds x, unless it is among the first counters already.
+// Include adds x to the stamp, unless it is already among the inline versions.
 func (st *Stamp) Include(x Version) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
 		if x == y {

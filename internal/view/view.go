@@ -1,5 +1,5 @@
-// Package view has the form in which the HTTP API gets a record. A node builds a view from its database, and a resolver from a
-// verified proof. Package lookup renders both alike.
+// Package view defines the record representation that the HTTP API renders. A node builds a view from its database, and a
+// resolver from a verified proof. Package lookup renders both in the same way.
 package view
 
 import (
@@ -15,17 +15,17 @@ type Record struct {
 	ID     registry.ID
 	Kind   registry.RecordKind
 	Status registry.Status  // at this version
-	To     registry.Country // where a passport has moved, or will once its transfer is final
+	To     registry.Country // the country to which a passport has moved, or will move once its transfer is final
 
-	// These describe the record as it is today, whichever version the view shows.
+	// These fields describe the record's current state, whichever version the view shows.
 	Head             registry.OpID // the newest operation
-	Seq              uint64        // the number of Head; a record's operations count from 0
+	Seq              uint64        // sequence number of Head, starting at 0
 	Created, Updated registry.Millis
-	FinalAt          registry.Millis // until then the owner can undo recent operations, by a "recovery"; 0 if there are none
+	FinalAt          registry.Millis // until then a recovery can undo recent operations; 0 if there are none
 
-	Version     registry.OpID // operation that made this version; the head, unless another was asked for
+	Version     registry.OpID // operation that created this version; the head, unless another was requested
 	VersionSeq  uint64
-	ByTime      bool // the reader has asked for a time, at which the accreditation may have been another
+	ByTime      bool // selected by timestamp; the accreditation may have differed at that time
 	VersionTime registry.Millis
 	NextVersion registry.OpID   // operation after Version; empty if Version is the head
 	NextUpdate  registry.Millis // registry time of NextVersion
@@ -37,16 +37,16 @@ type Record struct {
 	Strands      []Strand      // public strands only, except in the owner's own lookup
 	Organisation *Organisation // nil for a passport
 
-	// Earlier is set only in the owner's own lookup. It has the disclosures (see Strand) of strands that
-	// recent operations have removed. A recovery could bring these strands back.
+	// Earlier is set only in the owner's own lookup. It holds the disclosures (see Strand) of strands that recent operations
+	// removed, and that a recovery could bring back.
 	Earlier []string
 
 	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
 
-	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
+	Position uint64 // log position of the last operation, status, or acceptance of a public strand
 
-	// Stamp lets a caller cache the view. It is current until the record changes, or the record of a provider
-	// that Strands names.
+	// Stamp lets a caller cache the view. It stays current until this record changes, or the record of a provider in Strands
+	// does.
 	Stamp Stamp
 
 	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no database. Such a view has no
@@ -54,16 +54,16 @@ type Record struct {
 	Proof *Proof
 }
 
-// Proof is what a resolver adds to a Record that it has built from a verified proof.
+// Proof holds the data that a resolver adds to a Record built from a verified proof.
 type Proof struct {
-	JSON    []byte // wire.Proof
+	JSON    []byte // an encoded wire.Proof
 	AsOf    registry.Millis
-	Stale   bool        // the registry cannot be reached, so this is an earlier answer
+	Stale   bool        // the registry is unreachable, so this is an earlier, cached result
 	Current func() bool // reports whether a cached copy of the view may still be used; it replaces Record.Stamp
 
 	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
 
-	LastEndpoints []registry.Endpoint // of a deactivated organisation
+	LastEndpoints []registry.Endpoint // set for a deactivated organisation
 	Watch         []string            // see resolver.Result.Watch
 }
 
@@ -73,14 +73,13 @@ type Strand struct {
 	registry.Disclosure
 	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
 	Withheld   registry.Withheld         // reason why Endpoints is empty
-	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see registry.Strand.Endpoint
+	Endpoints  []registry.Endpoint       // the provider's endpoints; shared, so read-only; see registry.Strand.Endpoint
 }
 
-// Organisation has an organisation's current effective status, and its Record at the version of
-// the view.
+// Organisation holds an organisation's current effective status, and its Record as of the view's version.
 type Organisation struct {
 	OrgStatus registry.OrgStatus
-	Epoch     uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
+	Epoch     uint64          // rises when the legal identity changes, as in a sale, which ends its existing grants
 	Since     registry.Millis // when OrgStatus began
 	Reason    string
 	Record    *registry.Record

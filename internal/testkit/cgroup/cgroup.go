@@ -20,7 +20,7 @@ const mount = "/sys/fs/cgroup"
 // Group is a cgroup with a memory limit and no swap.
 type Group struct{ dir string }
 
-// memoryV1 finds this process's memory cgroup in /proc/self/cgroup, if the machine uses version 1 for it.
+// memoryV1 matches this process's memory cgroup in /proc/self/cgroup, if the memory controller uses cgroup v1.
 var memoryV1 = regexp.MustCompile(`(?m)^\d+:memory:(.*)$`)
 
 // New creates a group with a limit in bytes. The caller must Close it after its processes have ended.
@@ -30,7 +30,7 @@ func New(limit int64) (*Group, error) {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
 	}
 
-	parent := mount // in version 2, a group that has processes cannot limit groups below it
+	parent := mount // in cgroup v2, a group that has processes cannot limit its children
 	limitFile := "memory.max"
 	swapFile := "memory.swap.max"
 	if found := memoryV1.FindSubmatch(own); found != nil {
@@ -56,8 +56,8 @@ func New(limit int64) (*Group, error) {
 	return g, nil
 }
 
-// enableMemory lets the groups below a version 2 group have memory limits. In a container, the top group is not the
-// machine's root, so the kernel refuses that while the group has processes. They then move to a leaf.
+// enableMemory enables the memory controller for the children of a cgroup v2 group. In a container, the top group is not the real
+// root, so the kernel rejects this while the group has processes. enableMemory then moves them to a leaf group.
 func enableMemory(dir string) error {
 	const attempts = 10 // a process that forks during the move can leave its child behind
 	for range attempts {
@@ -104,22 +104,21 @@ func write(dir, name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Prefix returns the words before a command whose process joins the group before the program starts.
+// CommandPrefix returns a wrapper command line that joins the group, and then executes the arguments appended to it.
 func (g *Group) Prefix() []string {
 	return []string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.dir, "cgroup.procs")}
 }
 
-// Command returns a command with that prefix.
+// Command returns a command that runs program inside the group.
 func (g *Group) Command(program string, args ...string) *exec.Cmd {
 	argv := slices.Concat(g.Prefix(), []string{program}, args)
 	return exec.Command(argv[0], argv[1:]...)
 }
 
-// Close removes the group.
 func (g *Group) Close() error { return os.Remove(g.dir) }
 
-// Evict drops the files below dir from the page cache. A cached page stays charged to the group that read it first, so another
-// group could use it beyond its own limit.
+// DropPageCache drops the files below dir from the page cache. A cached page stays charged to the group that read it first, so
+// another group could otherwise use it without being charged.
 func Evict(dir string) error {
 	const script = `sync -f "$0" && find "$0" -type f -exec dd if={} iflag=nocache count=0 status=none ';'`
 	if out, err := exec.Command("sh", "-c", script, dir).CombinedOutput(); err != nil {

@@ -1,4 +1,4 @@
-// Package contract holds a server's answers against its OpenAPI file.
+// Package contract validates a server's responses against its OpenAPI file.
 package contract
 
 import (
@@ -21,7 +21,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// File compares the answers of a server with its OpenAPI file. It is safe for concurrent use.
+// File is a parsed OpenAPI file against which a test validates responses. It is safe for concurrent use.
 type File struct {
 	t        testing.TB
 	path     string
@@ -30,10 +30,10 @@ type File struct {
 
 	mu       sync.Mutex
 	compiler *jsonschema.Compiler
-	seen     map[string]bool // by operation and status
+	seen     map[string]bool // responses passed to Check, keyed by operation and status
 }
 
-// Read reads an OpenAPI file. template returns the path in the file that matches that of a request.
+// Read reads an OpenAPI file. template maps a request's path to the matching path template in the file.
 func Read(t testing.TB, path string, template func(path string) string) *File {
 	c := &File{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
@@ -46,8 +46,8 @@ func Read(t testing.TB, path string, template func(path string) string) *File {
 	return c
 }
 
-// ForbidOtherMembers changes a decoded OpenAPI file, so that an object may have only the members that its schema lists.
-// The published files allow others, because clients must ignore what a later release adds.
+// ForbidUnknownProperties modifies a decoded OpenAPI file so that an object may have only the properties that its schema lists.
+// The published files allow unknown properties, because clients must ignore those that a later release adds.
 func ForbidOtherMembers(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -64,7 +64,7 @@ func ForbidOtherMembers(v any) {
 	}
 }
 
-// At returns the object at a JSON pointer, or nil, and its pointer after all references.
+// Resolve follows a JSON pointer and any $ref at its end. It returns the object, or nil, and the resolved pointer.
 func (c *File) At(pointer string) (map[string]any, string) {
 	m, _ := c.file.(map[string]any)
 	for _, name := range strings.Split(pointer, "/")[1:] {
@@ -78,7 +78,7 @@ func (c *File) At(pointer string) (map[string]any, string) {
 
 func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
 
-// Check reports to the test how an answer differs from the file. The body can still be read afterwards.
+// Check fails the test if a response does not match the file. The response body can still be read afterwards.
 func (c *File) Check(r *http.Request, answer *http.Response) {
 	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
 	response, pointer := c.At(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
@@ -125,7 +125,7 @@ func (c *File) checkBody(response string, answer *http.Response) (err error) {
 	answer.Body.Close()
 	answer.Body = io.NopCloser(bytes.NewReader(body))
 	if cut != nil {
-		return nil // the server was killed, and the client finds no whole JSON
+		return nil // the server was killed; the client will see truncated JSON
 	}
 
 	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {
@@ -148,7 +148,7 @@ func (c *File) validate(schema string, v any) error {
 	return compiled.Validate(v)
 }
 
-// CheckAllSeen reports each successful answer in the file that Check has not seen.
+// CheckAllSeen fails the test for each non-error response in the file that was never passed to Check.
 func (c *File) CheckAllSeen() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

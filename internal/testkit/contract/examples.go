@@ -8,12 +8,13 @@ import (
 
 // Body is one media type of a request or a response.
 type Body struct {
-	Pointer   string // of the media type in the file, after all references
+	Pointer   string // resolved JSON pointer to the media type object
 	MediaType string
-	Examples  map[string]any // the values, by name
+	Examples  map[string]any // example values, by name
 }
 
-// Bodies returns the request and response bodies of the operations for which include is true. It gets an operation's object.
+// Bodies returns the request and response bodies of the operations that include selects. include receives the OpenAPI operation
+// object.
 func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 	bodies := map[string]Body{}
 	paths, _ := c.At("#/paths")
@@ -21,7 +22,7 @@ func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 		for method := range item.(map[string]any) {
 			pointer := "#/paths" + member(path) + member(method)
 			operation, _ := c.At(pointer)
-			if operation == nil || !include(operation) { // "parameters" is no operation
+			if operation == nil || !include(operation) { // skip "parameters", which is not an operation
 				continue
 			}
 

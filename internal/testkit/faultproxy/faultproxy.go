@@ -1,4 +1,5 @@
-// Package faultproxy is a proxy that fails as ordinary ones do: it answers in the server's place, or loses the answer.
+// Package faultproxy is a test proxy that imitates common proxy failures: it responds instead of the server, or loses the
+// server's response.
 package faultproxy
 
 import (
@@ -8,19 +9,19 @@ import (
 	"sync"
 )
 
-// Fault is what a proxy does with a request. The zero Fault passes it on.
+// Fault describes how the proxy mishandles a request. The zero Fault forwards the request normally.
 type Fault struct {
 	Name   string `json:"name"`
-	Status int    `json:"status"` // of the proxy's own answer; with 0 it hangs up
+	Status int    `json:"status"` // status of the proxy's own response; 0 closes the connection
 	Type   string `json:"type"`
 	Body   string `json:"body"`
-	Lost   bool   `json:"lost"` // the server gets the request first, and its answer is dropped
+	Lost   bool   `json:"lost"` // forward the request to the server first, and drop its response
 }
 
-// Page is the body of the proxy's pages.
+// MaintenancePage is the HTML body that the proxy returns instead of the server's response.
 const Page = "<!doctype html><title>Maintenance</title><p>This site is down for maintenance.\n"
 
-// Faults lists all faults. No client may take one for the server's answer.
+// Faults lists all faults. No client may mistake any of them for the server's response.
 var Faults = []Fault{
 	{Name: "404", Status: http.StatusNotFound, Type: "text/html", Body: Page},
 	{Name: "401", Status: http.StatusUnauthorized, Type: "text/html", Body: Page},
@@ -43,15 +44,15 @@ func Named(name string) Fault {
 	panic("no fault has the name " + name)
 }
 
-// Rule says which requests meet a fault.
+// Rule selects the requests into which a fault is injected.
 type Rule struct {
 	Fault   Fault
 	Match   func(*http.Request) bool // nil matches all
-	Skip    int                      // how many matching requests pass first
-	Lasting bool                     // after the first, all requests meet the fault, matching or not
+	Skip    int                      // number of matching requests to forward before the fault
+	Lasting bool                     // once triggered, the fault applies to all requests, matching or not
 }
 
-// Proxy applies one Rule to all its handlers. The zero Proxy passes everything. It is safe for concurrent use.
+// Proxy applies one Rule to all its handlers. The zero Proxy forwards every request. It is safe for concurrent use.
 type Proxy struct {
 	mu   sync.Mutex
 	rule Rule
@@ -59,7 +60,7 @@ type Proxy struct {
 	hit  bool
 }
 
-// Set replaces the rule, and forgets the requests so far.
+// Set replaces the rule, and clears the recorded requests.
 func (p *Proxy) Set(rule Rule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +69,7 @@ func (p *Proxy) Set(rule Rule) {
 	p.hit = false
 }
 
-// Clear ends the rule. It returns the matching requests since Set, as "METHOD path", and whether one met the fault.
+// Clear removes the rule. It returns the matching requests since Set, as "METHOD path", and whether the fault was injected.
 func (p *Proxy) Clear() (seen []string, hit bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,7 +81,7 @@ func (p *Proxy) Clear() (seen []string, hit bool) {
 	return seen, hit
 }
 
-// Take counts a request, and returns the fault that it meets. A browser's preflight passes uncounted.
+// FaultFor records a request, and reports whether to inject the rule's fault into it. CORS preflight requests are ignored.
 func (p *Proxy) Take(r *http.Request) (_ Fault, met bool) {
 	if r.Method == http.MethodOptions {
 		return Fault{}, false

@@ -1,16 +1,16 @@
-// Package history judges what the clients of a registry saw. It asks whether one registry that does one thing
-// at a time, and keeps what it acknowledged, could have given the same answers.
+// Package history checks the requests and responses that a registry's clients recorded. It verifies that a single registry that
+// handles one request at a time, and never loses an acknowledged write, could have given the same responses.
 //
-// It judges one Subject at a time: a passport and all Events about it. Subjects have to be short, so that
-// each is judged in milliseconds. There are three checks:
+// It checks one Subject at a time: a passport and all Events about it. Subjects must be short, so that each is checked in
+// milliseconds. There are three checks:
 //
-//   - Judge replays the writes and linearizable reads of a subject against the model in model.go, with
-//     porcupine. A lost write, a stale read and a wrong refusal have no linearization. A write whose outcome
-//     is unknown may take effect at any later time, or never.
-//   - fresh.go checks all reads. None may be staler than its own Dcann-Staleness states. None may miss
-//     anything that its min_index covers, so that clients always see their own writes.
-//   - Ledger compares the journal positions in the answers about all subjects. An operation has one position,
-//     and a position has one operation.
+//   - Check replays a subject's writes and linearizable reads against the model in model.go, using porcupine. A lost write, a
+//     stale read and a wrong rejection have no linearization. A write whose outcome is unknown may take effect at any later time,
+//     or never.
+//   - fresh.go checks all reads. None may be staler than its own Dcann-Staleness header states. None may miss a write that its
+//     min_index covers, so that clients always see their own writes.
+//   - Ledger compares the log positions in the responses for all subjects. An operation has one position, and a position has one
+//     operation.
 //
-// Nothing here does I/O of its own. The tests hold histories that must fail, and histories that must pass.
+// The package does no I/O of its own. Its tests include histories that must fail, and histories that must pass.
 package history

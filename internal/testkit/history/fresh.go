@@ -8,9 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// freshness checks what every read promises, whatever its consistency. With a staleness of s, an answer shows
-// everything that was acknowledged more than s before the call. It also shows everything that min_index
-// covers.
+// freshness checks the guarantees that hold at every consistency level. A response with staleness s must include every write that
+// was acknowledged more than s before the call, and every write that min_index covers.
 func freshness(s *Subject) []Violation {
 	var found []Violation
 	say := func(kind Fault, e *Event, format string, args ...any) {

@@ -50,7 +50,7 @@ func lost(client, call, n int) Event {
 	return e
 }
 
-// refused is a submission of operation n on top of prev. The refusal named head as the newest operation.
+// refused is a rejected submission of operation n on top of prev. head is the newest operation, as the rejection reported it.
 func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event {
 	return Event{
 		Client:  client,
@@ -93,7 +93,7 @@ const (
 	stale   = wire.Stale
 )
 
-// Judge must find exactly the listed faults in the history of one passport, and Draw must be able to render that history.
+// Check must find exactly the listed violations in one passport's history, and WriteHTML must be able to render that history.
 func TestJudgeClassifiesHistories(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -180,8 +180,7 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 	}
 }
 
-// TestJudgeDecidesDespiteManyUnknownWrites: after a partition, the outcome of many writes is unknown. A search that tried
-// all of them would not end.
+// After a partition, the outcome of many writes is unknown. A search that tried all of them would not finish.
 func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -198,7 +197,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 
-			// After operation 1, the rival operations 100 to 119 are each submitted three times, and never answered.
+			// After operation 1, the competing operations 100 to 119 are each submitted three times, and never get a response.
 			events := []Event{wrote(1, 0, 1, 1)}
 			for i := range 60 {
 				e := lost(1, 2+i, 100+i/3)
@@ -228,8 +227,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	}
 }
 
-// TestLedgerDetectsConflictingPositions: an operation has one position and a position has one operation, whichever passports report
-// them.
+// An operation has one position and a position has one operation, across all passports.
 func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	t.Parallel()
 	one := &Subject{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
@@ -258,8 +256,8 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	}
 }
 
-// TestTimelyBoundsRegistryTime: registry time comes from a clock that is at most 5 s off, at some moment between the first call
-// and the first acknowledgement. Other calls about the same operation do not matter.
+// Registry time comes from a clock that is at most 5 s off, read between the first call and the first acknowledgement. Other
+// calls for the same operation do not matter.
 func TestTimelyBoundsRegistryTime(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)
@@ -272,7 +270,7 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 		},
 	}
 
-	for i := range s.Events { // the clock of the clients' machine was put forward
+	for i := range s.Events { // the clock of the clients' machine was stepped forward
 		s.Events[i].Call = s.Events[i].Call - ms(500)
 		s.Events[i].Skew = ms(500)
 		if s.Events[i].Return != Open {

@@ -8,35 +8,34 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Verdict is what Judge found out about one subject.
+// Result is the outcome of Check for one subject.
 type Verdict struct {
 	Violations []Violation
-	// Undecided is true if the time was over before all linearizations were tried. The subject then counts as
-	// not checked.
+	// Undecided is true if the search for a linearization timed out. The subject must then be treated as unchecked.
 	Undecided bool
 }
 
-// Judge checks one subject, whose calls have all ended. patience limits the search for a linearization; 0
-// means no limit.
-func Judge(s *Subject, patience time.Duration) Verdict {
+// Check checks the linearizability and freshness of one subject, whose calls have all ended. timeout limits the search for a
+// linearization; 0 means no limit.
+func Judge(s *Subject, timeout time.Duration) Verdict {
 	var v Verdict
 	ops := s.operations()
-	switch porcupine.CheckOperationsTimeout(model, ops, patience) {
+	switch porcupine.CheckOperationsTimeout(model, ops, timeout) {
 	case porcupine.Unknown:
 		v.Undecided = true
 	case porcupine.Illegal:
-		kind := classify(ops, patience)
+		kind := classify(ops, timeout)
 		v.Violations = append(v.Violations, Violation{kind, s.ID, fmt.Sprintf("%d calls have no linearization", len(ops))})
 	}
 	v.Violations = append(v.Violations, freshness(s)...)
 	return v
 }
 
-// classify names the violation. It looks which kind of calls must be left out, so that the others have a
-// linearization.
-func classify(ops []porcupine.Operation, patience time.Duration) Fault {
+// classify determines the kind of a linearizability violation, by testing which kind of call must be removed for the rest to be
+// linearizable.
+func classify(ops []porcupine.Operation, timeout time.Duration) Fault {
 	explains := func(drop func(in, out) bool) bool {
-		return porcupine.CheckOperationsTimeout(model, without(ops, drop), patience) == porcupine.Ok
+		return porcupine.CheckOperationsTimeout(model, without(ops, drop), timeout) == porcupine.Ok
 	}
 	switch {
 	case explains(func(i in, o out) bool { return i.action == Submit && o.outcome == Refused }):
@@ -47,9 +46,8 @@ func classify(ops []porcupine.Operation, patience time.Duration) Fault {
 	return NotLinearizable
 }
 
-// Draw writes an HTML page that shows the calls of a subject on a time line, and the longest linearizations
-// of a part of them.
-func Draw(s *Subject, patience time.Duration, w io.Writer) error {
-	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), patience)
+// WriteHTML writes an HTML page that plots a subject's calls over time, with their longest partial linearizations.
+func Draw(s *Subject, timeout time.Duration, w io.Writer) error {
+	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), timeout)
 	return porcupine.Visualize(model, info, w)
 }

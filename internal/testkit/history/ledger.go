@@ -6,15 +6,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Ledger remembers which operation the answers reported at each position of the journal. The zero value is
-// ready for use. It is not safe for concurrent use.
+// Ledger records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
+// concurrent use.
 type Ledger struct {
 	at map[uint64]registry.OpID
 	of map[registry.OpID]uint64
 }
 
-// Enter adds the positions that a subject's events report. It returns a violation for each that contradicts
-// an earlier one.
+// Add records the positions that a subject's events report. It returns a violation for each position that contradicts an earlier
+// one.
 func (l *Ledger) Enter(s *Subject) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}

@@ -11,17 +11,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// chain is the state of a passport in the model: a byte for each operation, the create first. The byte is
-// the number of the operation within the subject. The empty chain is a passport that does not exist.
+// chain is a passport's state in the model: one byte per operation, oldest first. Each byte is the operation's number within the
+// subject. The empty chain means that the passport does not exist.
 type chain string
 
 func (c chain) head() byte { return c[len(c)-1] }
 
-// One event in the model's terms: in is the request, out is the answer.
+// One event in the model's terms: in is the request, and out is the response.
 type (
 	in struct {
 		action   Action
-		op, prev byte // the constant none stands for no operation
+		op, prev byte // operation numbers, or the constant none
 	}
 	out struct {
 		outcome Outcome
@@ -37,8 +37,8 @@ const (
 	alien = 255
 )
 
-// model is a registry of one passport. A known operation gets its first result again. An operation
-// that builds on the head becomes the head. Everything else is refused and changes nothing.
+// model is a sequential registry with one passport. Resubmitting a known operation returns its original result. An operation that
+// builds on the head becomes the head. Everything else is rejected, and changes nothing.
 var model = porcupine.Model{
 	Init:  func() any { return chain("") },
 	Equal: func(a, b any) bool { return a == b },
@@ -72,7 +72,7 @@ func submit(s chain, i in, o out) (bool, chain) {
 
 	switch o.outcome {
 	case Unknown:
-		return true, after // a write that never took effect fits at the very end
+		return true, after // a write that never took effect can be linearized last
 	case OK:
 		return known || fits, after
 	}
@@ -82,7 +82,7 @@ func submit(s chain, i in, o out) (bool, chain) {
 	case registry.Conflict:
 		return s != "" && !known && !fits && o.head == s.head(), s
 	}
-	return false, s // these clients may do all that they ask for, so any other refusal is wrong
+	return false, s // the test clients are fully authorized, so any other rejection is wrong
 }
 
 func describe(i in, o out) string {
@@ -101,8 +101,8 @@ func describe(i in, o out) string {
 	return what + ": " + o.outcome.String()
 }
 
-// operations returns the events that the model judges, in its terms: linearizable reads, and all writes that
-// can make a difference.
+// operations converts the events that the model checks into porcupine operations: the linearizable reads, and all writes that can
+// affect the result.
 func (s *Subject) operations() []porcupine.Operation {
 	number := map[registry.OpID]byte{"": none}
 	for _, e := range s.Events {
@@ -134,7 +134,7 @@ func (s *Subject) operations() []porcupine.Operation {
 		}
 
 		client := e.Client
-		if e.Outcome == Unknown { // as a client of its own: the real one made other calls meanwhile
+		if e.Outcome == Unknown { // use a new client ID, because the real client went on to make other calls
 			client = fresh
 			fresh++
 		}
@@ -148,12 +148,11 @@ func (s *Subject) operations() []porcupine.Operation {
 	return ops
 }
 
-// open returns the indexes of the writes of unknown outcome that can make a difference. The others would only
-// make the search longer:
-//   - If several calls sent the same operation, the earliest call stands for all. It may take effect as late
-//     as any of them.
-//   - If no read, no conflict and no acknowledgement shows an operation or a later one that builds on it, it
-//     can only have taken effect after everything else. That makes no difference.
+// open returns the indexes of the unknown-outcome writes that can affect the result. The others would only lengthen the search:
+//   - If several calls sent the same operation, the earliest call represents them all, since it may take effect as late as any of
+//     them.
+//   - If no read, conflict or acknowledgement reveals an operation or one of its successors, the operation can only have taken
+//     effect after everything else, which makes no difference.
 func (s *Subject) open() map[int]bool {
 	prev := map[registry.OpID]registry.OpID{}
 	for _, e := range s.Events {

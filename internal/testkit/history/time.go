@@ -7,12 +7,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxClockOffset is how far the clock of a proposing node may be off.
+// maxClockOffset is the maximum clock error of a node that proposes an operation.
 const maxClockOffset = 5 * time.Second
 
-// Timely reports whether an acknowledged operation has the right registry time. This is the time of the
-// leader's clock at some moment between the first submission of the operation and its first acknowledgement.
-// start is when the run began, by the wall clock of the clients' machine, which is taken to be right.
+// CheckRegistryTime reports whether an acknowledged operation has a valid registry time: the leader's clock at some moment
+// between the operation's first submission and its first acknowledgement. start is when the run began, by the wall clock of the
+// clients' machine, which is assumed to be correct.
 func (s *Subject) Timely(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
 	first := Open
 	last := Open

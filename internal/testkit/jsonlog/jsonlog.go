@@ -1,4 +1,4 @@
-// Package jsonlog checks a server's log as a pipeline with a fixed schema reads it.
+// Package jsonlog checks that a server's JSON log would be accepted by a log pipeline with a fixed schema.
 package jsonlog
 
 import (
@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Check returns an error for the first line that is not one JSON object with time, level and msg, that has a key twice, or in which
-// a key has another type than before. It skips empty lines, and null fits each type.
+// Check returns an error for the first invalid line. Each line must be one JSON object with time, level and msg, and no duplicate
+// key. A key must have the same type on all lines, except that null is always allowed. Empty lines are skipped.
 func Check(log string) error {
 	types := map[string]jsontext.Kind{}
 	for line := range strings.Lines(log) {

@@ -13,8 +13,8 @@ import (
 // bufferBytes is how much a writer can be ahead of its reader.
 const bufferBytes = 64 << 10
 
-// resetDelay is how long a writer does not know that its reader has closed, as with TCP. So a client that is still
-// sending its request gets to read a server's last answer before its own write fails.
+// resetDelay is how long writes still succeed after the peer has closed, as with TCP. It lets a client that is still sending its
+// request read the server's last response before its own write fails.
 const resetDelay = time.Millisecond
 
 // pipe is one direction of a connection.
@@ -29,7 +29,7 @@ type end struct {
 	closed   bool
 	closedAt time.Time
 	deadline time.Time
-	alarm    *time.Timer // wakes the end at its deadline
+	alarm    *time.Timer // wakes blocked calls at the deadline
 }
 
 func newPipe() *pipe {
@@ -38,7 +38,7 @@ func newPipe() *pipe {
 	return p
 }
 
-// err says why this end cannot go on, if it cannot.
+// err returns an error if this end is closed or its deadline has passed.
 func (e *end) err() error {
 	switch {
 	case e.closed:
@@ -125,7 +125,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		if fits == 0 { // otherwise check again first: a closed reader wakes nobody
+		if fits == 0 { // after progress, recheck before waiting: a closed reader sends no wakeup
 			p.changed.Wait()
 		}
 	}
@@ -163,5 +163,5 @@ func (c *conn) SetWriteDeadline(at time.Time) error {
 	return nil
 }
 
-// ReadFrom is that of net.TCPConn, which service.ListenHTTP requires of a connection.
+// ReadFrom mirrors net.TCPConn.ReadFrom, which httpservice.ListenHTTP requires of a connection.
 func (c *conn) ReadFrom(r io.Reader) (int64, error) { return io.Copy(struct{ io.Writer }{c}, r) }

@@ -1,8 +1,8 @@
-// Package memnet is a loopback network in memory, for servers and clients inside a synctest bubble. A goroutine
-// that waits for a real socket stops the bubble's clock; one that waits for this network does not.
+// Package memnet is an in-memory loopback network for servers and clients inside a synctest bubble. A goroutine that blocks on a
+// real socket keeps the bubble's clock from advancing; one that blocks on this network does not.
 //
-// Its connections behave like those of TCP: they have buffers, deadlines and CloseWrite. No port is given twice, so
-// an address refuses connections for good once its listener is closed.
+// Its connections behave like TCP connections: they have buffers, deadlines and CloseWrite. Addresses are never reused, so an
+// address refuses connections permanently once its listener is closed.
 package memnet
 
 import (
@@ -74,7 +74,7 @@ func Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	return DialFrom(ctx, net.IPv4(127, 0, 0, 1), address)
 }
 
-// DialFrom connects from another address, which need not be a loopback address.
+// DialFrom is like Dial, with the source address from, which need not be a loopback address.
 func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error) {
 	found, ok := listeners.Load(address)
 	if !ok {
@@ -99,7 +99,7 @@ func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error
 	return &conn{in: back, out: there, local: local, remote: l.addr}, nil
 }
 
-// Transport returns a transport to the listeners of this package. Its idle connections end with their servers.
+// Transport returns an HTTP transport that dials this package's listeners. Its idle connections close when their servers do.
 func Transport() *http.Transport { return &http.Transport{DialContext: Dial} }
 
 // Serve serves handler until t ends, or until the server is closed. Clients need Transport.

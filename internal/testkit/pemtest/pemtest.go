@@ -14,15 +14,14 @@ import (
 	"time"
 )
 
-// WriteCertificate writes a self-signed certificate for localhost, and its key. The modification time of both
-// files depends on the serial number. So two pairs never have the same time, even if they are written at the
-// same moment.
+// WriteCertificate writes a self-signed certificate for localhost, and its key. The files' modification time is derived from the
+// serial number, so two pairs have different times even if they are written at the same moment.
 func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
 	t.Helper()
 	WriteCertificateUntil(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
 }
 
-// WriteCertificateUntil is WriteCertificate for a certificate that is valid for the two hours before end.
+// WriteCertificateUntil is like WriteCertificate, but the certificate is valid for the two hours before end.
 func WriteCertificateUntil(t *testing.T, certFile, keyFile string, serial int64, end time.Time) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Read takes the results of a request, and returns the response with its whole body.
+// ReadResponse takes the return values of an HTTP call, reads and closes the body, and returns it with the response.
 func Read(res *http.Response, err error) (*http.Response, []byte, error) {
 	if err != nil {
 		return nil, nil, err
@@ -22,7 +22,7 @@ func Read(res *http.Response, err error) (*http.Response, []byte, error) {
 	return res, body, err
 }
 
-// Body is Read for a response that must have the status 200.
+// ReadOKBody is like ReadResponse, but returns only the body, and fails unless the status is 200.
 func Body(res *http.Response, err error) ([]byte, error) {
 	res, body, err := Read(res, err)
 	if err == nil && res.StatusCode != http.StatusOK {
@@ -31,7 +31,7 @@ func Body(res *http.Response, err error) ([]byte, error) {
 	return body, err
 }
 
-// Get returns the body of a URL that must have the status 200.
+// Get fetches url and returns the body. It fails unless the status is 200.
 func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -40,7 +40,8 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	return Body(c.Do(request))
 }
 
-// Metric adds up the samples on a page of metrics that begin with prefix and contain all texts. It reports whether there is one.
+// SumMetric sums the samples in a Prometheus text page whose lines begin with prefix and contain all of texts. found reports
+// whether any sample matched.
 func Metric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
 	for line := range strings.Lines(string(page)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }

@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-// Build builds dcann from this tree and puts it at path. tags and flags are as for go build, and GOFLAGS applies.
-// The working directory must be inside the module.
+// Build builds dcann from this tree and puts it at path. tags and flags are as for go build, and GOFLAGS applies. The working
+// directory must be inside the module.
 //
-// Go caches the linked program of go run, but not that of go build. So Build uses go run: it links each variant
-// once for all processes, and copies it for every caller.
+// Go caches the linked binary for go run, but not for go build. So Build uses go run, which links each variant once for all
+// processes, and copies the result for every caller.
 func Build(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
@@ -23,7 +23,7 @@ func Build(ctx context.Context, path, tags string, flags ...string) error {
 	return err
 }
 
-// binaries has a *binary for each list of build tags.
+// binaries maps each list of build tags to its *binary.
 var binaries sync.Map
 
 type binary struct {
@@ -32,8 +32,8 @@ type binary struct {
 	err  error
 }
 
-// Binary returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in
-// its directory. All tests of the process share it, and their TestMain defers RemoveBinaries.
+// Binary returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its directory.
+// All tests in the process share it, so their TestMain must defer RemoveBinaries.
 func Binary(t testing.TB, tags ...string) string {
 	t.Helper()
 	list := strings.Join(tags, ",")
@@ -51,7 +51,7 @@ func Binary(t testing.TB, tags ...string) string {
 	return filepath.Join(b.dir, "dcann")
 }
 
-// RemoveBinaries removes the files of Binary. No test may be running.
+// RemoveBinaries removes the files that Binary has built. No test may be running.
 func RemoveBinaries() {
 	for _, entry := range binaries.Range {
 		os.RemoveAll(entry.(*binary).dir)

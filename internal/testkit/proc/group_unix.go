@@ -10,9 +10,9 @@ import (
 
 // startInGroup starts cmd in a new process group, and returns a function that kills the group.
 //
-// A shell leads the group and reads from a pipe that only this process holds. However this process ends, the pipe
-// closes, and the shell kills the group. Linux's parent-death signal would miss grandchildren, and servers that change
-// their user. While the shell lives, no other group can get the same number.
+// The group leader is a shell that reads from a pipe that only this process holds. When this process exits for any reason, the
+// pipe closes, and the shell kills the group. Linux's parent-death signal would miss grandchildren, and servers that change their
+// user. While the shell lives, the group's ID cannot be reused.
 func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	leader := exec.Command("/bin/sh", "-c", "trap '' HUP INT QUIT TERM USR1 WINCH; echo; read _; kill -s KILL 0")
 	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -34,7 +34,7 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setpgid = true
 	cmd.SysProcAttr.Pgid = leader.Process.Pid
-	// Some servers signal their whole group, so the shell must ignore that before cmd starts.
+	// Some servers signal their whole group, so wait until the shell ignores those signals before starting cmd.
 	_, err = trapped.Read(make([]byte, 1))
 	if err == nil {
 		err = cmd.Start()
@@ -46,8 +46,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	return kill, nil
 }
 
-// AtExit runs a command once this process has ended, also after SIGKILL, unless cancel is called first. It undoes what
-// would keep a killed child from ending, such as a frozen disk.
+// AtExit runs a command after this process exits, even by SIGKILL, unless cancel is called first. Use it to undo a state that
+// would keep a killed child from exiting, such as a frozen disk.
 func AtExit(command ...string) (cancel func(), err error) {
 	waiter := exec.Command("/bin/sh", append([]string{"-c", `read _; exec "$@"`, "sh"}, command...)...)
 	waiter.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it must survive a signal to the caller's group

@@ -6,11 +6,11 @@ import (
 	"syscall"
 )
 
-// Isolate starts the test program again, with a network and mounts of its own. It is the first call in the TestMain of
-// tests that make network interfaces or cut the power of a file system. Chromium drops its requests when the host's network
-// changes, and a mount of the host stays alive in each namespace that has copied it.
+// ReexecInNamespaces re-executes the test binary in its own network and mount namespaces. Call it first in TestMain if the tests
+// create network interfaces or simulate a file system's power loss. Without isolation, Chromium drops its requests when the
+// host's network changes, and a host mount stays alive in each namespace that has copied it.
 //
-// Only root can do that. For other users Isolate does nothing, and testkit.NeedRoot fails the tests.
+// It needs root. For other users it does nothing, and testkit.NeedRoot fails the tests.
 func Isolate() {
 	const done = "PROC_ISOLATED"
 	if os.Getenv(done) != "" || os.Geteuid() != 0 {

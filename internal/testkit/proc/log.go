@@ -6,11 +6,11 @@ import (
 	"os"
 )
 
-// tailBytes is how much of a log a failure shows.
+// tailBytes is how much of a process's output is shown when a test fails.
 const tailBytes = 6000
 
-// newLog returns a file without a name, so a killed test leaves none. With a pipe in its place, waiting for a process
-// would also wait for each descendant that has inherited the pipe.
+// newLog returns an unlinked temporary file, so a killed test leaves nothing behind. It is not a pipe, because waiting for a
+// process would then also wait for every descendant that inherited the pipe.
 func newLog() (*os.File, error) {
 	log, err := os.CreateTemp("", "dcann-log-")
 	if err == nil {

@@ -1,8 +1,8 @@
-// Package proc runs the child processes of tests and of the programs in scripts/e2e and scripts/.
+// Package proc runs child processes for tests and for the programs in scripts/e2e and scripts/.
 //
-// On Unix, a child and everything that it starts end with the caller, also after a timeout, a panic or SIGKILL.
-// Only a descendant that leaves its process group escapes. Tests call Start, Run and Output. Programs without a
-// testing.TB call Launch, Exec and Check.
+// On Unix, a child and all its descendants are killed when the caller exits, even by a timeout, a panic or SIGKILL. Only a
+// descendant that leaves its process group escapes. Tests call Start, Run and Output. Programs without a testing.TB call Launch,
+// Exec and ExecOutput.
 package proc
 
 import (
@@ -27,7 +27,7 @@ type Process struct {
 	close func()
 }
 
-// Launch starts cmd. Where cmd has no Stdout or Stderr, that stream goes to the process's log. The caller must call Close.
+// Launch starts cmd. If cmd.Stdout or cmd.Stderr is nil, that stream is captured for Process.Log. The caller must call Close.
 func Launch(cmd *exec.Cmd) (*Process, error) {
 	log, err := newLog()
 	if err != nil {
@@ -61,8 +61,8 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// LaunchWithLog is Launch for a server that is restarted: it appends the output to a file, which all its runs share.
-// Log and Report do not show that output.
+// LaunchWithLog is like Launch, but appends the output to the file at path, so that all runs of a restarted server share one
+// file. Log and Report do not show that output.
 func LaunchWithLog(cmd *exec.Cmd, path string) (*Process, error) {
 	log, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -78,17 +78,16 @@ func LaunchWithLog(cmd *exec.Cmd, path string) (*Process, error) {
 // Close kills the process and its descendants, and waits for the process. The log can still be read.
 func (p *Process) Close() { p.close() }
 
-// Pid returns the process's ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Signal sends a signal to the process alone. It does nothing if the process has ended.
+// Signal sends a signal to the process, but not to its descendants. It does nothing if the process has exited.
 func (p *Process) Signal(signal os.Signal) { _ = p.cmd.Process.Signal(signal) }
 
 // Done is closed when the process has ended. The command's ProcessState is set by then.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Wait waits until the process ends, and returns its exit code, or -1 if a signal ended it. A process that still runs
-// after testkit.Patience is killed.
+// Wait waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still running
+// after testkit.WaitTimeout is killed.
 func (p *Process) Wait() int {
 	select {
 	case <-p.done:
@@ -99,17 +98,17 @@ func (p *Process) Wait() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// Stop sends a signal, and then is like Wait.
+// Stop sends a signal, and then calls Wait.
 func (p *Process) Stop(signal os.Signal) int {
 	p.Signal(signal)
 	return p.Wait()
 }
 
-// awaitPatience only ends a hang. On a busy machine, an interpreter can take minutes to load a server.
+// awaitTimeout is only a guard against hangs. On a busy machine, an interpreter can take minutes to load a server.
 const awaitPatience = 8 * time.Minute
 
-// Await repeats ready until it returns nil. It gives up when the process or ctx ends, or after 8 minutes.
-// The error then has the end of the log.
+// Await polls ready until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed. The error
+// then includes the end of the process's output.
 func (p *Process) Await(ctx context.Context, ready func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -122,7 +121,7 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 	}()
 
 	var last error
-	// The last try sees what a process did just before it ended.
+	// Try once more, in case the process became ready just before it exited.
 	if testkit.Poll(ctx, awaitPatience, ready) != nil {
 		last = ready()
 	}
@@ -132,10 +131,10 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 	return nil
 }
 
-// Log returns what the process has written to its log so far.
+// Log returns the process's captured output so far.
 func (p *Process) Log() string { return read(p.log) }
 
-// Report describes the process for a failure: its command, its state and the end of its log.
+// Report describes the process for a failure message: its command line, its state and the end of its output.
 func (p *Process) Report() string {
 	state := "still runs"
 	select {

@@ -19,7 +19,8 @@ import (
 
 func shell(script string) *exec.Cmd { return exec.Command("/bin/sh", "-c", script) }
 
-// The test runs itself as a parent, whose child and grandchild inherit a pipe. The pipe ends only when all have ended.
+// The test re-executes itself as a parent whose child and grandchild inherit a pipe. The pipe reaches EOF only when all three
+// have exited.
 func TestDescendantsEndWithTheTest(t *testing.T) {
 	if how := os.Getenv("PROC_TEST_END"); how != "" {
 		// The shell survives a SIGTERM to its whole process group, and then starts the grandchild.
@@ -78,7 +79,7 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 		if _, err := os.Stat(file); err == nil {
 			t.Fatal("the command ran too early")
 		}
-		_ = syscall.Kill(0, syscall.SIGKILL) // the group that Run has made
+		_ = syscall.Kill(0, syscall.SIGKILL) // kills the process group that Run created
 		select {}
 	}
 

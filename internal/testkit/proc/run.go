@@ -6,7 +6,7 @@ import (
 	"os/exec"
 )
 
-// A Result is what a finished command left. A stream for which the command had a writer of its own is empty.
+// A Result holds the output and exit code of a finished command. Stdout or Stderr is empty if the caller redirected that stream.
 type Result struct {
 	Stdout, Stderr string
 	Code           int // -1 if a signal ended the process
@@ -22,8 +22,8 @@ func (r Result) Err() error {
 	return fmt.Errorf("%s: exit code %d\n%s%s", r.command, r.Code, tail(r.Stdout), tail(r.Stderr))
 }
 
-// Exec runs cmd to its end, and then kills what it has left running. An exit code is no error: see Result.Err. It is an
-// error if cmd does not start, or if ctx ends first.
+// Exec runs cmd until it exits, and then kills any remaining descendants. It returns an error only if cmd does not start or ctx
+// is done first. For a non-zero exit code, see Result.Err.
 func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 	stdout, err := newLog()
 	if err != nil {
@@ -53,7 +53,7 @@ func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 	return r, nil
 }
 
-// Check is Exec for a command that must exit with 0. It returns the standard output.
+// ExecOutput is like Exec, but returns the standard output, and treats a non-zero exit code as an error.
 func Check(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	r, err := Exec(ctx, cmd)
 	if err == nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Start launches cmd for the rest of the test. If the test fails, it shows the end of the process's log.
+// Start launches cmd, and kills it when the test ends. If the test fails, it logs the end of the process's output.
 func Start(t testing.TB, cmd *exec.Cmd) *Process {
 	t.Helper()
 	p, err := Launch(cmd)
@@ -24,11 +24,11 @@ func Start(t testing.TB, cmd *exec.Cmd) *Process {
 	return p
 }
 
-// Run runs cmd to its end. The test fails if cmd does not start or hangs, but not for an exit code.
+// Run runs cmd until it exits. The test fails if cmd does not start or hangs, but not for a non-zero exit code.
 func Run(t testing.TB, cmd *exec.Cmd) Result {
 	t.Helper()
-	ctx := context.Background() // t.Context has ended when the cleanups of t run
-	// A command that hangs is ended just before go test's timeout, which would not show its output.
+	ctx := context.Background() // t.Context is already cancelled when t's cleanups run
+	// Kill a hung command just before go test's timeout, which would not show the command's output.
 	if t, ok := t.(*testing.T); ok {
 		if deadline, ok := t.Deadline(); ok {
 			var cancel context.CancelFunc
@@ -44,7 +44,7 @@ func Run(t testing.TB, cmd *exec.Cmd) Result {
 	return r
 }
 
-// Output is Run for a command that must exit with 0. It returns the standard output.
+// Output is like Run, but returns the standard output, and fails the test on a non-zero exit code.
 func Output(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
 	r := Run(t, cmd)

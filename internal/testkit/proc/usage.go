@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// This file reads what Linux says about a running process. proc(5) describes the files.
+// This file reads a running process's statistics from Linux's /proc. See proc(5).
 
 // Stat returns the fields of /proc/PID/stat that follow the name. The first is the state, such as T for stopped.
 func (p *Process) Stat() ([]string, error) {
@@ -17,7 +17,7 @@ func (p *Process) Stat() ([]string, error) {
 	return strings.Fields(string(afterName)), err
 }
 
-// CPUTime returns what the process has used since its start, in steps of 10 ms.
+// CPUTime returns the process's user plus system CPU time, with a resolution of 10 ms.
 func (p *Process) CPUTime() (time.Duration, error) {
 	fields, err := p.Stat()
 	if err != nil {
@@ -30,7 +30,7 @@ func (p *Process) CPUTime() (time.Duration, error) {
 	return time.Duration(user+system) * tick, err
 }
 
-// PeakMemory returns the most resident memory that the process has had, in bytes.
+// PeakMemory returns the process's peak resident set size, in bytes.
 func (p *Process) PeakMemory() (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ServeHTTP answers as a node does for checkpoint, tiles and bundles.
+// ServeHTTP serves the view's checkpoint, tiles and bundles, as a node does.
 func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	typ := wire.TypeJSON
 	var body []byte
@@ -59,7 +59,7 @@ func (v View) bundles(r *http.Request) []byte {
 	var ids []registry.ID
 	q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
 	body, _ := io.ReadAll(r.Body)
-	_ = wire.Decode(body, &ids) // none if the client has gone
+	_ = wire.Decode(body, &ids) // ids stays empty if the client has disconnected
 	lines := append(v.Bundle("", q).JSON(), '\n')
 	for _, id := range ids {
 		lines = append(lines, v.Bundle(id, q).Part()...)
@@ -68,24 +68,25 @@ func (v View) bundles(r *http.Request) []byte {
 	return lines
 }
 
-// Refuse answers with a problem document.
+// WriteProblem responds with a problem document of the given kind.
 func Refuse(w http.ResponseWriter, kind registry.Kind) {
 	w.Header().Set("Content-Type", wire.TypeProblem)
 	w.WriteHeader(wire.StatusOf(kind))
 	_, _ = w.Write(Must(wire.Encode(wire.ProblemOf(registry.Errorf(kind, "this node does not have that")))))
 }
 
-// Node is a server on loopback that shows whatever it is told to. It is safe for concurrent use.
+// Node is a loopback HTTP server whose handler a test can replace at any time. It is safe for concurrent use.
 type Node struct {
 	*httptest.Server
 	Requests atomic.Int64
 	shown    atomic.Pointer[http.Handler]
 }
 
-// NewNode starts a Node that is unavailable until the first Show. The caller closes it.
+// NewNode starts a Node, which responds "unavailable" until the first SetHandler. The caller must close it.
 func NewNode() *Node { return NewNodeAt("127.0.0.1:0") }
 
-// NewNodeAt is NewNode at an address. At one from testkit.Address, no other test's server answers after Close.
+// NewNodeAt is like NewNode, but listens on address. With an address from testkit.FreeAddress, no other test's server can take
+// over the port after Close.
 func NewNodeAt(address string) *Node {
 	n := new(Node)
 	n.Fail(registry.Unavailable)
@@ -98,13 +99,13 @@ func NewNodeAt(address string) *Node {
 	return n
 }
 
-// Show makes h answer from now on. It is usually a View.
+// SetHandler makes h serve all further requests. h is usually a View.
 func (n *Node) Show(h http.Handler) { n.shown.Store(&h) }
 
-// Answer makes a function answer from now on.
+// SetHandlerFunc makes f serve all further requests.
 func (n *Node) Answer(f http.HandlerFunc) { n.Show(f) }
 
-// Fail makes the node refuse everything from now on.
+// Fail makes the node reject all further requests with an error of this kind.
 func (n *Node) Fail(kind registry.Kind) {
 	n.Answer(func(w http.ResponseWriter, _ *http.Request) { Refuse(w, kind) })
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Create adds a passport or an organisation beside those that every registry has. It sets the rotation.
+// Create adds a passport or an organisation, in addition to the built-in Alice and Vault. It overwrites record.Rotation.
 func (r *Registry) Create(record *registry.Record) registry.ID {
 	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
 	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
@@ -39,8 +39,8 @@ func (r *Registry) strandOf(id registry.ID) (strand registry.Disclosure, ok bool
 	return strand, ok
 }
 
-// Change updates a record that Create has made, or deactivates it if record is nil. An organisation must keep
-// its name, roles and domain.
+// Change updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its name, roles
+// and domain.
 func (r *Registry) Change(id registry.ID, record *registry.Record) {
 	if record == nil {
 		r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: id})
@@ -49,7 +49,8 @@ func (r *Registry) Change(id registry.ID, record *registry.Record) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
 }
 
-// Submit logs an update, a recover or a deactivation that key signs. It sets Prev and Seq, and Iat if that is 0.
+// Submit appends an update, recover or deactivate operation, signed with key, to the log. It sets Prev and Seq, and Iat if that
+// is 0.
 func (r *Registry) Submit(key jws.PrivateKey, c registry.Content) {
 	types := map[registry.Act]merkle.Type{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
 		registry.Deactivate: merkle.TypeDeactivate}
@@ -61,7 +62,7 @@ func (r *Registry) Head(id registry.ID) *registry.Operation {
 	return r.subjects[merkle.RecordKey(string(id))].head
 }
 
-// Accredit gives an organisation a status that names its newest operation.
+// Accredit sets an organisation's status, with a signed statement that refers to the organisation's newest operation.
 func (r *Registry) Accredit(id registry.ID, status registry.OrgStatus, epoch uint64) {
 	t := map[registry.OrgStatus]merkle.Type{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 		registry.OrgRevoked: merkle.TypeRevoked}[status]

@@ -1,6 +1,6 @@
-// Package rogue is a registry whose operator cheats. It holds the checkpoint key, and writes into its log and
-// its map whatever it is told to. No node can be made to do that. The drills of scripts/e2e/lies use it, and so
-// do the tests of resolver, witness and auditor. It panics on errors that only a wrong drill can cause.
+// Package rogue simulates a malicious registry for tests. It holds the checkpoint key, and writes whatever a test asks for into
+// its log and its map, which a real node cannot be made to do. The scenarios in scripts/e2e/lies use it, as do the tests of the
+// resolver, witness and auditor. It panics on errors that only a faulty test can cause.
 package rogue
 
 import (
@@ -20,21 +20,21 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Country is that of a registry from New.
+// Country is the country of a registry created by New.
 const Country = registry.Country("xz")
 
-// Registry is one branch of a history. It has a policy, an accredited provider, and a passport with a strand
-// that the provider has accepted. It is not safe for concurrent use.
+// Registry is one branch of a malicious registry's history. It starts with a policy, an accredited provider (Vault), and a
+// passport (Alice) with a strand that the provider has accepted. It is not safe for concurrent use.
 type Registry struct {
 	Origin       string
 	LogKey       jws.PrivateKey
 	Epoch        uint64
-	Skew         time.Duration // how far its clock is ahead
+	Skew         time.Duration // how far the registry's clock is ahead
 	Vault, Alice registry.ID
 	Strand       registry.Disclosure
 
 	key      jws.PrivateKey // signs everything but checkpoints
-	listed   jws.PrivateKey // in the records
+	listed   jws.PrivateKey // the signing and grant key listed in the records
 	now      registry.Millis
 	leaves   []merkle.Leaf
 	subjects map[merkle.Key]subject
@@ -60,7 +60,7 @@ func Must[T any](v T, err error) T {
 // New returns a registry whose entries are a week old.
 func New() *Registry { return NewIn(Country) }
 
-// NewIn is New for another country.
+// NewIn is like New, for the given country.
 func NewIn(country registry.Country) *Registry {
 	r := &Registry{
 		country: country, customers: map[registry.ID]registry.Disclosure{},
@@ -84,7 +84,7 @@ func NewIn(country registry.Country) *Registry {
 	return r
 }
 
-// Fork returns a branch that begins as r is now.
+// Fork returns an independent copy of r, whose history can then diverge.
 func (r *Registry) Fork() *Registry {
 	f := *r
 	f.leaves = slices.Clip(r.leaves)
@@ -93,7 +93,7 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// Restore returns the branch that goes on from a backup of r, under the next log.
+// Restore simulates restoring r from backup. It returns a fork of backup on the next timeline, with a new log origin.
 func (r *Registry) Restore(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.Epoch = r.Epoch + 1
@@ -102,7 +102,7 @@ func (r *Registry) Restore(backup *Registry) *Registry {
 	return f
 }
 
-// Key returns the key of the log, as a trust file has it.
+// VerifierKey returns the log's public key, in the format of a trust file.
 func (r *Registry) Key() string {
 	return Must(note.NewEd25519VerifierKey(r.Origin, r.LogKey.Public().Ed25519()))
 }
@@ -138,7 +138,7 @@ func (r *Registry) passport() *registry.Record {
 	}
 }
 
-// Append adds a leaf to the log and to the map, whatever the rules say. It returns the salt.
+// Append adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
 func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string) (salt proof.Bytes32) {
 	rand.Read(salt[:])
 	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], signed...))))
@@ -149,7 +149,7 @@ func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string
 	return salt
 }
 
-// enter is Append for an object that bundles show.
+// enter is like Append, but also stores the signed object so that bundles include it.
 func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string) {
 	salt := r.Append(t, k, seq, signed)
 	s := r.subjects[k]
@@ -177,32 +177,32 @@ func (r *Registry) operateBy(key jws.PrivateKey, t merkle.Type, c registry.Conte
 	return op.ID
 }
 
-// Update changes the decoys of the passport.
+// UpdateAlice appends an update to Alice's passport that changes only its decoys.
 func (r *Registry) Update() {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Alice, Record: r.passport()})
 }
 
-// Deactivate deactivates the passport.
+// DeactivateAlice deactivates Alice's passport.
 func (r *Registry) Deactivate() {
 	r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: r.Alice})
 }
 
-// Erase erases the passport, whatever its status is.
+// EraseAlice erases Alice's passport, regardless of its status.
 func (r *Registry) Erase() {
 	r.operate(merkle.TypeErase, registry.Content{Act: registry.Erase, ID: r.Alice})
 }
 
-// MoveVault gives the provider another endpoint.
+// MoveVault changes the endpoint of the provider Vault.
 func (r *Registry) MoveVault(url string) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Vault, Record: r.vault(url)})
 }
 
-// SetStatus gives the provider a status.
+// SetVaultStatus sets the accreditation status of the provider Vault.
 func (r *Registry) SetStatus(t merkle.Type, status registry.OrgStatus) {
 	r.accredit(t, r.Vault, status, 1)
 }
 
-// Accept has the provider accept the strand, or withdraw.
+// SetAcceptance appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
 func (r *Registry) Accept(accepted bool) {
 	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
 	t := merkle.TypeWithdrawn
@@ -213,26 +213,26 @@ func (r *Registry) Accept(accepted bool) {
 	r.enter(t, k, r.subjects[k].opening.Count, Must(c.Sign(r.listed, "sign-1")).Compact())
 }
 
-// RepeatAcceptance logs the provider's first acceptance once more.
+// RepeatAcceptance appends the provider's first acceptance to the log again.
 func (r *Registry) RepeatAcceptance() {
 	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
 	r.enter(merkle.TypeAccepted, k, r.subjects[k].opening.Count, r.subjects[k].entries[0].JWS)
 }
 
-// Accreditation returns the keys of the policy.
+// AccreditationKeys returns the accreditation keys that the policy lists.
 func (r *Registry) Accreditation() []jws.Multikey { return []jws.Multikey{r.key.Public().Multikey()} }
 
-// Follow logs a version of the root zone.
+// FollowZone appends a version of the root zone to the log.
 func (r *Registry) Follow(z registry.ZoneVersion) {
 	r.enter(merkle.TypeZone, merkle.ZoneKey(), r.subjects[merkle.ZoneKey()].opening.Count, z.Text())
 }
 
-// Grow adds the leaves of n new passports that nobody asks for.
+// Grow appends leaves for n filler passports, which no test looks up.
 func (r *Registry) Grow(n int) {
 	for range n {
 		r.Append(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
 	}
 }
 
-// TakeMap replaces the map by that of another branch. The log stays as it is.
+// ReplaceMap replaces r's map with that of another branch, and leaves the log unchanged.
 func (r *Registry) TakeMap(of *Registry) { r.subjects = maps.Clone(of.subjects) }

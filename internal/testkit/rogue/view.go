@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// View is a branch at one seal, with its signed checkpoint. Only the Note changes, by cosignatures.
+// View is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign extends Note.
 type View struct {
 	proof.Checkpoint
 	Leaves []merkle.Leaf
@@ -31,7 +31,7 @@ type View struct {
 	subjects merkle.Map
 }
 
-// Seal appends a seal, and signs the checkpoint.
+// Seal appends a seal to the log, signs the checkpoint, and returns the resulting view.
 func (r *Registry) Seal() View {
 	v := View{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
 	v.subjects = Must(merkle.BuildMap(0, &rows{View: &v}, nil))
@@ -40,14 +40,14 @@ func (r *Registry) Seal() View {
 	return v.With(r.leaves)
 }
 
-// With returns a view of other leaves, signed by the same key.
+// WithLeaves returns a copy of v whose log consists of leaves, with a checkpoint signed by the same key.
 func (v View) With(leaves []merkle.Leaf) View {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
 	return v.GrownTo(leaves)
 }
 
-// GrownTo is With for leaves that begin with those of v. It hashes only the new ones.
+// GrownTo is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
 func (v View) GrownTo(leaves []merkle.Leaf) View {
 	var pieces []merkle.Piece
 	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)
@@ -64,7 +64,7 @@ func (v View) GrownTo(leaves []merkle.Leaf) View {
 	return v
 }
 
-// Sign returns a note that the key of the log has signed.
+// Sign returns text as a note signed with the log's key.
 func (r *Registry) Sign(text string) string {
 	type signer struct {
 		note.Verifier
@@ -78,13 +78,13 @@ func (v View) Tile(t merkle.Tile) ([]byte, error) {
 	return v.tiles[merkle.Tile{Level: t.Level, Index: t.Index}], nil
 }
 
-// Request asks a witness that has cosigned the size old.
+// WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at size old.
 func (v View) Request(old int64) wire.AddCheckpoint {
-	p, _ := v.Prefix(old, v) // there is no proof from 0, or from a larger size
+	p, _ := v.Prefix(old, v) // fails for old = 0 or a larger log, which have no proof
 	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
-// Cosign asks the witness at url, and adds its answer to the checkpoint.
+// Cosign requests a cosignature from the witness at url, and appends it to the checkpoint's note.
 func (v *View) Cosign(ctx context.Context, url string) error {
 	w := client.Witness{URL: url, Transport: &http.Transport{DisableKeepAlives: true}}
 	line, err := w.Add(ctx, v.Request(0))
@@ -102,7 +102,7 @@ func (v View) Sealed() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
 }
 
-// Bundle returns the proof of a record, on one page. Without id, it proves only the policy.
+// Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
 func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
 	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
-// Visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
+// Visit posts form to address, or sends a GET if form is nil. It follows no redirect, and returns the body and the Location
+// header.
 func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.T.Helper()
 	c := &http.Client{Jar: jar, Timeout: Timeout,
@@ -36,7 +37,7 @@ func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body,
 	return string(text), res.Header.Get("Location")
 }
 
-// Field returns the value of a form's field in a page.
+// FormField returns the value of the named form field in an HTML page.
 func (s *Site) Field(page, name string) string {
 	s.T.Helper()
 	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(page)
@@ -46,8 +47,8 @@ func (s *Site) Field(page, name string) string {
 	return m[1]
 }
 
-// RefuseWebhooks is an application that takes no webhook, so the connector keeps their events on any date. The function
-// that it returns waits for the next one.
+// RefuseWebhooks starts a fake application that rejects every webhook with 503, so that the connector keeps the events queued
+// whatever the date. The returned function waits for the next webhook, and returns its JSON values.
 func (s *Site) RefuseWebhooks(address string) (next func() []any) {
 	l, err := net.Listen("tcp", address)
 	s.Must(err)
@@ -76,14 +77,14 @@ func (s *Site) RefuseWebhooks(address string) (next func() []any) {
 	}
 }
 
-// A Connector is what StartConnector has made.
+// A Connector describes the connector that StartConnector has started.
 type Connector struct {
 	Company                  string
-	Public, API, Application string // addresses
-	Webhook                  []any  // the event of the login, which the application refuses
+	Public, API, Application string // listen addresses
+	Webhook                  []any  // the login's webhook event, which the application rejects
 }
 
-// StartConnector signs the holder of StartGate in at a new connector, with a permission for purchases.
+// StartConnector starts a connector, and signs in the holder that StartGate created, with a grant for purchases.
 func (s *Site) StartConnector() Connector {
 	public := s.AddressOn("127.0.0.1")
 	api := s.AddressOn("127.0.0.1")
@@ -94,7 +95,7 @@ func (s *Site) StartConnector() Connector {
 		issuer, callback, Localhost(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
 	s.Accredit(company)
-	s.Run("wallet init --wallet dora --sheet dora.txt") // it waits for its proof, so the accreditation is proved too
+	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for its own proof, which also covers the accreditation
 	webhook := s.RefuseWebhooks(application)
 	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.AwaitText(issuer+"/readyz", "")
@@ -118,7 +119,7 @@ func (s *Site) StartConnector() Connector {
 	return Connector{Company: company, Public: public, API: api, Application: application, Webhook: webhook()}
 }
 
-// Customers asks the connector's API.
+// Customers returns the response to GET /v1/customers from the connector's API at the address api.
 func (s *Site) Customers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.Must(err)

@@ -12,17 +12,18 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// A Drill is a site for several goroutines, all of which the first failure ends. Any of them may run commands, use
+// A Scenario is a Site that several goroutines use at once. The first failure stops them all. Any of them may run commands, use
 // NewServer, and call T.Fatal.
 type Drill struct {
 	*Site
-	Ctx  context.Context // its cause is the first failure
-	Work sync.WaitGroup  // the drill's goroutines
+	Ctx  context.Context // cancelled with the first failure as its cause
+	Work sync.WaitGroup  // the scenario's goroutines
 
 	fail context.CancelCauseFunc
 }
 
-// Play calls play at a plain site that keeps its logs, and waits for Work. It then fails t with the first failure, if any.
+// RunScenario calls play with a site from NewPlain that keeps its logs, and waits for Work. It then fails t with the first
+// failure, if any.
 func Play(t testing.TB, program string, play func(*Drill)) {
 	t.Helper()
 	d := &Drill{Site: NewPlain(t, program)}
@@ -38,7 +39,7 @@ func Play(t testing.TB, program string, play func(*Drill)) {
 	}
 }
 
-// Must ends the drill and the calling goroutine after an error, or if the drill has ended.
+// Must fails the scenario if err is not nil. It exits the calling goroutine if the scenario has failed, here or elsewhere.
 func (d *Drill) Must(err error) {
 	if err != nil || d.Ctx.Err() != nil {
 		d.fail(err)
@@ -46,7 +47,7 @@ func (d *Drill) Must(err error) {
 	}
 }
 
-// Sleep lets time pass.
+// Sleep pauses, and exits the calling goroutine if the scenario fails meanwhile.
 func (d *Drill) Sleep(pause time.Duration) {
 	timeutil.Sleep(d.Ctx, pause)
 	d.Must(nil)
@@ -62,7 +63,7 @@ func (d *Drill) Parallel(count int, do func(i int)) {
 	d.Must(nil)
 }
 
-// drillT sends a fatal error to the drill. Only the test's own goroutine may call the real Fatal.
+// scenarioT redirects Fatal to the Scenario, because only the test's own goroutine may call the real Fatal.
 type drillT struct {
 	testing.TB
 	drill *Drill

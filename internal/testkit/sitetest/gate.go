@@ -6,25 +6,25 @@ import (
 	"strings"
 )
 
-// A Gate is what StartGate has made: a holder with one file, which a shop has read under two grants.
+// A Gate describes the fixture that StartGate creates: a holder with one file, which a shop has read under two grants.
 type Gate struct {
-	Line        string // the line that starts it
+	Line        string // the command line that starts the gate
 	Readyz      string
 	Vault, Shop string
-	Revocable   string // the name of the grant in first.grant; second.grant has the other
+	Revocable   string // ID of the grant in the file first.grant; a second grant is in second.grant
 }
 
-// Localhost returns an address of 127.0.0.1 as the record of a test country may have it.
+// Localhost replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
 func Localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-// StartGate starts a node and a gate with the program in use, and stores the files "kept" and "deleted" and two grants.
+// StartGate starts a node and a gate with s.Program, and stores the files "kept" and "deleted" and two grants.
 func (s *Site) StartGate(flags ...string) Gate {
 	s.T.Helper()
 	s.OneNode()
 	return s.AddGate(flags...)
 }
 
-// AddGate is StartGate for a registry xa that runs already.
+// AddGate is like StartGate, but uses the registry xa that is already running.
 func (s *Site) AddGate(flags ...string) (g Gate) {
 	s.T.Helper()
 	s.Save("trust.txt", s.Run("trust"))
@@ -34,7 +34,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	g.Vault = s.Register("vault", "--name Vault --role provider --endpoint http://%s/", Localhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
 	g.Shop = s.NewShop()
-	s.Run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
+	s.Run("wallet init --sheet sheet.txt") // waits for its own proof, which also covers the accreditations
 
 	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --http %s --min-free 1MiB", g.Vault, address)
 	for _, flag := range flags {

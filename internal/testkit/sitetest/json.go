@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// JSONValues decodes one JSON value after the other.
+// JSONValues decodes a sequence of JSON values, and fails the test if there is none.
 func (s *Site) JSONValues(text string) (values []any) {
 	s.T.Helper()
 	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
@@ -22,9 +22,9 @@ func (s *Site) JSONValues(text string) (values []any) {
 	return values
 }
 
-// ExpectPreserved fails the test unless after has all that before has. An object may have gained members. The JSON-LD
-// context is left out: it comes from the program, and not from what is stored. A strand's "endpoint", as
-// stored samples have it, must be in "endpoints".
+// ExpectPreserved fails the test unless the JSON value after contains everything in before. Objects may gain members. The JSON-LD
+// context is ignored, because it comes from the program and not from stored data. A strand's "endpoint" in a stored sample must
+// appear in "endpoints".
 func (s *Site) ExpectPreserved(path string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// InitCluster writes the settings of a registry into a directory named as its country, and returns the URLs of its
-// nodes n1, n2 and so on. The recovery window is a second, so that passports can be erased and moved.
+// InitCluster writes a registry's configuration into a directory named after its country, and returns the URLs of its nodes n1,
+// n2 and so on. The recovery window is one second, so that tests can erase and move passports.
 func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 	s.T.Helper()
 	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --log-host %[1]s.example --recovery-window 1s", country)
@@ -26,13 +26,13 @@ func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 	return urls
 }
 
-// Serve starts a node, such as xa/n1.
+// StartNode starts a node, such as xa/n1.
 func (s *Site) Serve(node string) {
 	s.T.Helper()
 	s.Start(node, "serve --config %s/node.yaml --min-free 32MiB", node)
 }
 
-// OneNode founds the country xa, starts its only node, and directs all commands to it.
+// StartSingleNode bootstraps a one-node registry for the country xa, starts it, and directs all commands to it.
 func (s *Site) OneNode() (url string) {
 	s.T.Helper()
 	url = s.InitCluster("xa", 1)[0]
@@ -42,8 +42,8 @@ func (s *Site) OneNode() (url string) {
 	return url
 }
 
-// DevNode starts a node of the country xz, whose data are in the directory registry. It directs all commands to that node,
-// and has them verify with trust.txt.
+// StartDevNode starts a --dev node for the country xz, with its data in the directory "registry". It directs all commands to that
+// node, and makes them verify with trust.txt.
 func (s *Site) DevNode() (node *Process, address string) {
 	s.T.Helper()
 	address = s.AddressOn("127.0.0.1")
@@ -64,7 +64,8 @@ func (s *Site) NewKeys(names ...string) {
 	}
 }
 
-// Register creates an organisation with further flags, and has it accredited. Its keys are in NAME.pem and NAME-sign.pem.
+// RegisterOrg creates and accredits an organisation. format and args give additional flags for "org create". The keys are in
+// NAME.pem and NAME-sign.pem.
 func (s *Site) Register(name, format string, args ...any) (id string) {
 	s.T.Helper()
 	s.NewKeys(name, name+"-sign")
@@ -79,20 +80,20 @@ func (s *Site) Accredit(id string) {
 	s.Run("org status --accreditation-key %s --status active %s", s.Accreditation, id)
 }
 
-// NewVault registers a provider, and has it accredited.
+// NewVault registers and accredits a provider.
 func (s *Site) NewVault() (id string) {
 	s.T.Helper()
 	return s.Register("vault", "--name Vault --role provider --endpoint https://vault.example/")
 }
 
-// NewShop registers a company with a use, and has it accredited.
+// NewShop registers and accredits a company with one use.
 func (s *Site) NewShop() (id string) {
 	s.T.Helper()
 	return s.Register("shop", "--name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
 }
 
-// PublicStrand has the flags of a public strand for purchases.
+// PublicStrandFlags holds the "strand add" flags for a public strand of purchases.
 const PublicStrand = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
 
 // NewCustomer creates a passport with a public strand that is not yet accepted.
@@ -103,7 +104,7 @@ func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry
 		node, name, vault, PublicStrand, id))
 }
 
-// Overview returns the output of dcann cluster status at n1.
+// ClusterStatus returns the output of dcann cluster status on node n1.
 func (s *Site) Overview() (o wire.Overview, err error) {
 	out, err := s.Try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
@@ -124,7 +125,8 @@ func (s *Site) AwaitHealthy(urls []string) {
 	})
 }
 
-// EnsureLeader returns nil if the node leads. Otherwise it asks for that.
+// EnsureLeader returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
+// that the caller can poll.
 func (s *Site) EnsureLeader(name string) error {
 	if o, err := s.Overview(); err != nil || o.Leader == name {
 		return err

@@ -13,22 +13,22 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// A Process is a server at a site. It can be started again after it has ended, and is killed with the test.
+// A Process is a server that runs at a Site. It can be restarted after it exits, and is killed when the test ends.
 type Process struct {
 	*proc.Process // the latest run; nil before the first
 
 	Name string
-	Args []string // of the next run
+	Args []string // arguments for the next run
 
 	site *Site
 }
 
-// NewServer describes a server, and does not start it. Unlike Start, it may be called by several goroutines at once.
+// NewServer returns a Process without starting it. Unlike Start, it may be called by several goroutines at once.
 func (s *Site) NewServer(name, format string, args ...any) *Process {
 	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(format, args...)), site: s}
 }
 
-// Start runs a server under a name.
+// Start starts a server, and stores it in s.Running under name.
 func (s *Site) Start(name, format string, args ...any) {
 	s.T.Helper()
 	p := s.NewServer(name, format, args...)
@@ -36,7 +36,7 @@ func (s *Site) Start(name, format string, args ...any) {
 	s.Running[name] = p
 }
 
-// StopServer sends a signal to a server and waits until it has ended. It returns the line that starts it again.
+// StopServer sends a signal to a server and waits for it to exit. It returns the command line for restarting the server.
 func (s *Site) StopServer(name string, signal syscall.Signal) (line string) {
 	s.T.Helper()
 	p := s.Running[name]
@@ -68,8 +68,8 @@ func (p *Process) start(args []string) {
 	p.Process = run
 }
 
-// StartReady runs the server, and returns its URL as soon as it has written its ready file. It polls at short and even
-// intervals, because benchmarks time a restart with it. It sets no time limit: a large store may take long to open.
+// StartReady starts the server, and returns its URL as soon as it has written its ready file. It polls at a short, fixed
+// interval, because benchmarks use it to time a restart. There is no timeout, since a large store may take long to open.
 func (p *Process) StartReady() (url string) {
 	s := p.site
 	s.T.Helper()
@@ -91,7 +91,7 @@ func (p *Process) StartReady() (url string) {
 	}
 }
 
-// Shutdown stops the server as systemctl does. It must exit with 0.
+// Shutdown stops the server with SIGTERM, as systemctl does, and fails the test unless it exits with 0.
 func (p *Process) Shutdown() {
 	p.site.T.Helper()
 	defer p.Close()
@@ -107,14 +107,14 @@ func (p *Process) Kill() {
 	}
 }
 
-// KeepLogs is for long runs, and comes before With and Under. All runs of a server then append to its LogFile, in place of
-// Process.Log, and a failed test leaves the site's directory behind.
+// KeepLogs makes all runs of a server append to its LogFile instead of Process.Log, and keeps the site's directory if the test
+// fails. Use it for long runs, and call it before WithEnv and WithPrefix.
 func (s *Site) KeepLogs() { s.keepsLogs = true }
 
-// LogFile returns the path of a log that KeepLogs keeps.
+// LogFile returns the path of the named server's log file under KeepLogs.
 func (s *Site) LogFile(name string) string { return s.Path(name + ".log") }
 
-// lastLines returns the end of each log. In CI, the files are gone with the machine.
+// lastLines returns the last lines of each log file, for the test's output. In CI, the files are deleted with the machine.
 func (s *Site) lastLines() string {
 	var text strings.Builder
 	files, _ := filepath.Glob(s.LogFile("*"))

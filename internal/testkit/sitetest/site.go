@@ -1,6 +1,6 @@
-// Package sitetest types dcann commands in a temporary directory, and runs the servers that they start as real processes.
-// A test can switch the program between commands, as an upgrade does, and run commands in a namespace or a cgroup.
-// Start reading at site.go. server.go starts and stops servers, and drill.go is for tests of several goroutines.
+// Package sitetest runs dcann commands in a temporary directory, and the servers that they start as real processes. A test can
+// switch the binary between commands, as an upgrade does, and run commands in a namespace or a cgroup. Start reading at site.go.
+// server.go starts and stops servers, and scenario.go supports tests with several goroutines.
 package sitetest
 
 import (
@@ -24,24 +24,25 @@ import (
 // Timeout limits each step. It is long, since the machine may be busy.
 const Timeout = 2 * time.Minute
 
-// A Site is a directory in which a user types commands. Its methods end the test on a failure, unless they return an error.
+// A Site is a directory and environment in which a test runs dcann commands as a user would. Methods that return no error fail
+// the test instead.
 type Site struct {
 	T              testing.TB
-	Dir            string // a short path: it holds sockets
-	Program        string // the dcann that the next command runs
+	Dir            string // kept short, because it contains Unix sockets
+	Program        string // path of the dcann binary that the next command runs
 	Env            []string
-	Prefix         []string      // the words before the program, such as those that enter a namespace
-	CommandTimeout time.Duration // ends a command that hangs
-	Accreditation  string        // the key file with which Register accredits
+	Prefix         []string      // wrapper command before the program, for example to enter a namespace
+	CommandTimeout time.Duration // a command is killed after this time
+	Accreditation  string        // the accreditation key file that Accredit uses
 
 	Running    map[string]*Process // by the names given to Start
-	Addresses  []string            // all that the site has reserved
+	Addresses  []string            // all addresses that the site has reserved
 	Registries map[string]string   // the URL of each country's first node
 
 	keepsLogs bool
 }
 
-// New makes an empty site, at which Program is in use. Its commands retry until Timeout, and wait for no proof.
+// New returns an empty site that runs Program(t). Its commands retry until Timeout, and do not wait for proofs.
 func New(t testing.TB) *Site {
 	s := NewPlain(t, Program(t))
 	s.Env = append(s.Env, "DCANN_RETRY="+Timeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true")
@@ -67,7 +68,7 @@ func NewPlain(t testing.TB, program string) *Site {
 	return s
 }
 
-// Program returns the dcann that the variable DCANN names, or else that of this tree with these build tags.
+// Program returns the path of the dcann binary to test: $DCANN if set, otherwise a build of this tree with these tags.
 func Program(t testing.TB, tags ...string) string {
 	t.Helper()
 	given := os.Getenv("DCANN")
@@ -82,7 +83,7 @@ func Program(t testing.TB, tags ...string) string {
 	return path
 }
 
-// SkipIfShort skips a test that is not part of its suite's short form.
+// SkipIfShort skips the test under -short.
 func SkipIfShort(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -90,21 +91,22 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
-// With returns a site in the same directory, whose commands have further variables.
+// WithEnv returns a copy of the site, in the same directory, whose commands get additional environment variables.
 func (s *Site) With(env ...string) *Site {
 	other := *s
 	other.Env = slices.Concat(s.Env, env)
 	return &other
 }
 
-// Under returns a site in the same directory, whose commands have a longer prefix.
+// WithPrefix returns a copy of the site, in the same directory, with prefix appended to its wrapper command.
 func (s *Site) Under(prefix ...string) *Site {
-	other := s.With("PATH=" + os.Getenv("PATH")) // the prefix may run further programs
+	other := s.With("PATH=" + os.Getenv("PATH")) // the wrapper may need PATH to run other programs
 	other.Prefix = slices.Concat(s.Prefix, prefix)
 	return other
 }
 
-// Limited returns a site in the same directory, whose processes together may use so many bytes. It needs root on Linux.
+// WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a limit of memory bytes. It needs root
+// on Linux.
 func (s *Site) Limited(memory int64) (*Site, error) {
 	group, err := cgroup.New(memory)
 	if err != nil {
@@ -126,7 +128,7 @@ func (s *Site) Must(err error) {
 	}
 }
 
-// Path returns the path of a file of the site.
+// Path returns the path of a file in the site's directory.
 func (s *Site) Path(name string) string { return filepath.Join(s.Dir, name) }
 
 // Save writes a text and a newline to a file.
@@ -135,7 +137,7 @@ func (s *Site) Save(name, text string) {
 	s.Must(os.WriteFile(s.Path(name), []byte(text+"\n"), 0o600))
 }
 
-// Read returns the text of a file, without the space around it.
+// Read returns a file's content, without leading and trailing white space.
 func (s *Site) Read(name string) string {
 	s.T.Helper()
 	text, err := os.ReadFile(s.Path(name))
@@ -143,19 +145,19 @@ func (s *Site) Read(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// Command returns a command of dcann. It splits line at spaces.
+// Command returns a dcann command whose arguments are line, split at spaces.
 func (s *Site) Command(line string) *exec.Cmd { return s.CommandOf(s.Program, strings.Fields(line)...) }
 
-// CommandOf returns a command of any program at the site. It sees none of the user's own settings.
+// CommandOf returns a command that runs any program at the site. It inherits none of the user's environment.
 func (s *Site) CommandOf(program string, args ...string) *exec.Cmd {
 	argv := slices.Concat(s.Prefix, []string{program}, args)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = s.Dir
-	cmd.Env = append([]string{}, s.Env...) // nil would inherit the variables
+	cmd.Env = append([]string{}, s.Env...) // a nil Env would inherit the environment
 	return cmd
 }
 
-// Try runs dcann to its end, and returns its standard output. The error has all that it printed.
+// Try runs a dcann command, and returns its standard output. If the command fails, the error includes its output.
 func (s *Site) Try(format string, args ...any) (string, error) {
 	ctx, cancel := context.WithTimeout(s.T.Context(), s.CommandTimeout)
 	defer cancel()
@@ -163,7 +165,7 @@ func (s *Site) Try(format string, args ...any) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// Run is Try for a command that must succeed.
+// Run is like Try, but fails the test if the command fails.
 func (s *Site) Run(format string, args ...any) string {
 	s.T.Helper()
 	out, err := s.Try(format, args...)
@@ -187,7 +189,7 @@ func (s *Site) ExpectFailure(reason, format string, args ...any) {
 	}
 }
 
-// Await asks until check returns nil. It gives up at once if a server ends by itself.
+// Await polls check until it returns nil. It fails the test at once if a server exits unexpectedly.
 func (s *Site) Await(check func() error) {
 	s.T.Helper()
 	testkit.Within(s.T, Timeout, func() error {
@@ -206,7 +208,7 @@ func (s *Site) Await(check func() error) {
 	})
 }
 
-// AwaitText asks url until it answers 200 with want in the body, and returns the body.
+// AwaitText polls url until it responds with 200 and a body that contains want, and returns the body.
 func (s *Site) AwaitText(url, want string) (body string) {
 	s.T.Helper()
 	s.Await(func() (err error) {
@@ -228,10 +230,10 @@ func Get(url string) (status int, body string, err error) {
 	return res.StatusCode, string(text), nil
 }
 
-// Address reserves a free address on loopback.
+// FreeAddress reserves a free loopback address.
 func (s *Site) Address() string { return s.AddressOn(testkit.Loopback()) }
 
-// AddressOn reserves a free address, and adds it to Addresses.
+// FreeAddressOn reserves a free address on host, and adds it to Addresses.
 func (s *Site) AddressOn(host string) string {
 	address := testkit.AddressOn(s.T, host)
 	s.Addresses = append(s.Addresses, address)
