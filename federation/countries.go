@@ -24,13 +24,13 @@ import (
 
 // Countries is the content of countries.json, the root zone's list of all registries and their keys.
 type Countries struct {
-	V int `json:"v"` // 1
+	V int `json:"v"` // format version; must be 1
 
 	// Test marks the zone of a test network. Only such a zone has ISO 3166 user-assigned country codes, such as xa,
 	// and may use http, private addresses and a quorum of zero. The value never changes.
 	Test bool `json:"test,omitzero"`
 
-	Countries []Country  `json:"countries"` // by ascending code; none is ever deleted
+	Countries []Country  `json:"countries"` // sorted by code; a country is never removed
 	Auditors  []Cosigner `json:"auditors"`  // at most 8; each may audit any country
 	Quorum    Quorum     `json:"quorum"`
 }
@@ -54,9 +54,9 @@ type Country struct {
 	Endpoints     []string       `json:"endpoints"`         // base URLs of 1 to 16 nodes
 	Logs          []Log          `json:"logs"`              // 1 to 16 current logs, and all ended ones
 	Accreditation []jws.Multikey `json:"accreditationKeys"` // sign the registry's settings (its policy) and accreditations
-	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the witness that it runs for other countries
+	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the country's witness, which cosigns other countries' logs
 
-	// WitnessedBy are the countries whose cosignatures count for this one, at most 24. Default: all others.
+	// WitnessedBy lists the countries that act as witnesses for this one, at most 24. If it is empty, all other countries do.
 	WitnessedBy []registry.Country `json:"witnessedBy,omitempty"`
 }
 
@@ -71,7 +71,7 @@ type Period struct {
 // Status says whether a country belongs to the network.
 type Status string
 
-// The statuses.
+// The statuses that a country can have.
 const (
 	Active    Status = "active"
 	Suspended Status = "suspended"
@@ -79,7 +79,8 @@ const (
 	Left      Status = "left"
 )
 
-// Serves reports whether clients resolve the country's records and count it as a witness.
+// Serves reports whether the country is active or leaving. Clients resolve records from, and accept cosignatures by, only such
+// countries.
 func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
 
 // LogLines returns the trust file's lines for the country's current logs, without URLs.
@@ -88,7 +89,7 @@ func (c Country) LogLines() string { return c.logLines(currentLogs, "") }
 // EverLines returns the trust file's lines for all logs that the country has ever had, including the ended ones.
 func (c Country) EverLines() string { return c.logLines(allLogs, "") }
 
-// The values for the parameter includeEnded of logLines.
+// Values for the includeEnded parameter of logLines.
 const (
 	currentLogs = false
 	allLogs     = true
@@ -130,7 +131,7 @@ type Cosigner struct {
 	URL string `json:"url"`
 }
 
-// Name returns the name in the key.
+// Name returns the NAME part of the cosigner's note verifier key.
 func (c Cosigner) Name() string {
 	name, _, _ := strings.Cut(c.Key, "+")
 	return name
@@ -164,7 +165,7 @@ func (cs Countries) Find(code registry.Country) *Country {
 	return &cs.Countries[i]
 }
 
-// Witnesses returns the countries whose cosignatures count for c.
+// Witnesses returns the countries whose cosignatures count towards the quorum on c's checkpoints.
 func (cs Countries) Witnesses(c *Country) (all []*Country) {
 	for i := range cs.Countries {
 		w := &cs.Countries[i]
@@ -178,8 +179,8 @@ func (cs Countries) Witnesses(c *Country) (all []*Country) {
 
 // TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
 func (cs Countries) TrustFile(c *Country) []byte {
-	// A resolver drops its cached answers when this file changes. The accreditation keys are in the comment line so
-	// that a change of them has the same effect.
+	// A resolver drops its cached results when the trust file changes. The accreditation keys are included in the comment line so
+	// that changing them also drops the cache.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
 	text = append(text, c.logLines(currentLogs, " "+c.Endpoints[0])...)
 

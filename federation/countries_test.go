@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// productionProposal returns the founding proposal of a production zone with these countries and one auditor.
+// productionProposal returns the initial proposal for a production zone with the given countries and one auditor.
 func productionProposal(fx *fixture, codes ...registry.Country) *board.Proposal {
 	p := fx.foundingProposal()
 	p.Countries.Auditors = []federation.Cosigner{newCosigner("auditor.example", testkit.Key())}
@@ -36,7 +36,7 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 	type country = *federation.Country
 	shared := testkit.Key()
 
-	// Each case breaks a valid proposal in one way. Its key is a part of the expected error.
+	// Each case breaks a valid proposal in one way. The map key is a substring of the expected error.
 	cases := map[string]func(p proposal, de, fr country){
 		"the accreditation of country de already": func(_ proposal, de, fr country) { fr.Accreditation = de.Accreditation },
 		"the cosigner of country de already": func(_ proposal, de, fr country) {
@@ -185,7 +185,7 @@ func BenchmarkVerify(b *testing.B) {
 
 	p := productionProposal(fx, codes...)
 	for i := range codes {
-		// Each country is witnessed by the next three.
+		// Each country's witnesses are the next three countries in the list.
 		p.Countries.Countries[i].WitnessedBy = slices.Concat(codes, codes)[i+1:][:3]
 	}
 

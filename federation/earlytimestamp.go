@@ -9,19 +9,19 @@ import (
 	"sync"
 )
 
-// earlyTimestamp is a Source that saves a round trip in one refresh. The workflow first asks for the next root, which usually does not
-// exist, and then for the timestamp. This source sends both requests together, if their connection can carry both.
+// earlyTimestamp is a Source that saves one round trip per refresh. The TUF workflow first requests the next root, which usually
+// does not exist, and then the timestamp. On an HTTP/2 connection, this source sends both requests concurrently.
 type earlyTimestamp struct {
 	Source
-	ctx context.Context // of the refresh
+	ctx context.Context // ends when the refresh ends
 
 	start    sync.Once
 	fetching sync.WaitGroup
-	text     []byte // nil unless the early request has succeeded; read it after fetching
-	newRoot  bool   // the source has a newer root, which it may have published after that timestamp
+	text     []byte // the prefetched timestamp, or nil; read only after fetching.Wait
+	newRoot  bool   // the source has a newer root, so the prefetched timestamp may be outdated
 }
 
-// withEarlyTimestamp returns the source for one refresh. Call stop when that is over.
+// withEarlyTimestamp wraps from in an earlyTimestamp for a single refresh. Call stop when the refresh ends.
 func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &earlyTimestamp{Source: from, ctx: ctx}
@@ -31,7 +31,7 @@ func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()
 	}
 }
 
-// finish waits for the early request. None starts afterwards.
+// finish waits for the early timestamp request, or prevents it if it has not started.
 func (s *earlyTimestamp) finish() {
 	s.start.Do(func() {})
 	s.fetching.Wait()
@@ -51,7 +51,8 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 	return file, err
 }
 
-// connected starts the early request if the connection has HTTP/2. With HTTP/1.1 it would have to wait for a connection of its own.
+// connected starts the early timestamp request if the connection uses HTTP/2. With HTTP/1.1, the request would have to wait for a
+// second connection.
 func (s *earlyTimestamp) connected(info httptrace.GotConnInfo) {
 	conn, isTLS := info.Conn.(*tls.Conn)
 	if !isTLS || conn.ConnectionState().NegotiatedProtocol != "h2" {
@@ -59,6 +60,6 @@ func (s *earlyTimestamp) connected(info httptrace.GotConnInfo) {
 	}
 
 	s.start.Do(func() {
-		s.fetching.Go(func() { s.text, _ = Read(s.ctx, s.Source, TimestampFile) }) // after a failure, Open asks again
+		s.fetching.Go(func() { s.text, _ = Read(s.ctx, s.Source, TimestampFile) }) // on failure, Open retries
 	})
 }

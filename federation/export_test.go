@@ -2,7 +2,7 @@ package federation
 
 import "net/http"
 
-// RootsUpTo is Roots with a limit that a test can reach.
+// RootsUpTo lets tests call Roots with a low limit.
 var RootsUpTo = rootsUpTo
 
 // SetTransport replaces the transport for the sources.

@@ -26,7 +26,7 @@ import (
 type fixture struct {
 	testing.TB
 	now      time.Time
-	keys     map[string]jws.PrivateKey // by the name of a member, and "online"
+	keys     map[string]jws.PrivateKey // by board member name, plus the key "online"
 	dir      federation.Dir            // where the board publishes
 	root     []byte                    // the root file that followers pin
 	registry *rogue.Registry
@@ -62,7 +62,7 @@ func newFixture(t testing.TB) *fixture {
 	return fx
 }
 
-// foundingProposal returns a first proposal that has the board and no country.
+// foundingProposal returns a zone's initial proposal, with a board but no countries.
 func (fx *fixture) foundingProposal() *board.Proposal {
 	p := board.Propose(nil, fx.now)
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: 2, Online: fx.publicKey("online")}
@@ -94,7 +94,7 @@ func newCountry(code registry.Country) federation.Country {
 	}
 }
 
-// period returns a status that begins now.
+// period returns a Period with the status s that starts now.
 func (fx *fixture) period(s federation.Status) federation.Period {
 	return federation.Period{Status: s, Since: fx.now, Reason: "a reason", Decision: "2027/1"}
 }
@@ -128,7 +128,7 @@ func (fx *fixture) newFollower(dir string) *federation.Follower {
 
 func (fx *fixture) clock() time.Time { return fx.now }
 
-// refresh restarts the follower, so that only its files protect it, and has it ask the board's directory.
+// refresh restarts the follower, so that it relies only on its on-disk state, and refreshes it from the board's directory.
 func (fx *fixture) refresh() error {
 	fx.follower = fx.newFollower(string(fx.follower.Dir()))
 	return fx.follower.RefreshFrom(fx.Context(), fx.dir)
@@ -147,7 +147,7 @@ func (fx *fixture) published() *federation.Zone {
 
 func (fx *fixture) propose() *board.Proposal { return board.Propose(fx.published(), fx.now) }
 
-// publish has members sign a proposal, which travels as a file, and publishes it.
+// publish signs a proposal with each member's key, round-tripping it through JSON before each signature, and publishes it.
 func (fx *fixture) publish(p *board.Proposal, members ...string) error {
 	fx.Helper()
 	for _, name := range members {
@@ -165,7 +165,7 @@ func (fx *fixture) setStatus(s federation.Status) {
 	fx.must(fx.publish(p, "anna", "cleo"))
 }
 
-// backup returns a function that puts the board's directory back as it is now.
+// backup copies the board's directory, and returns a function that restores the copy.
 func (fx *fixture) backup() (restore func()) {
 	copied := fx.TempDir()
 	fx.must(os.CopyFS(copied, os.DirFS(string(fx.dir))))
@@ -182,7 +182,7 @@ func (fx *fixture) write(name string, text []byte) {
 	fx.must(fx.dir.Write(federation.File{Name: name, Text: text}))
 }
 
-// forge reads a signed file, changes it, and writes it under a name with other signatures.
+// forge reads the signed file from, applies change, signs the result with the keys of signers only, and writes it to the file to.
 func forge[T metadata.Roles](fx *fixture, from, to string, change func(*T), signers ...string) {
 	m := rogue.Must(new(metadata.Metadata[T]).FromBytes(fx.read(from)))
 	change(&m.Signed)

@@ -37,11 +37,11 @@ type Config struct {
 	Dir     Dir      // the local copy of all verified files; several processes may share it; required
 	Sources []string // URLs or directories to fetch the zone from; they need not be trusted
 
-	TLS *tls.Config      // for the sources and for the addresses in the zone; nil: the system's authorities
+	TLS *tls.Config      // for the sources and the addresses in the zone; nil: the system's CAs
 	Now func() time.Time // nil: time.Now
 
-	// CurrentTLS replaces TLS if the settings can change. It is called for each request, and must return the same pointer
-	// until they do. It may be nil.
+	// CurrentTLS, if set, is used instead of TLS, for settings that can change at run time. It is called for each request, and
+	// must return the same pointer while the settings are unchanged.
 	CurrentTLS func() *tls.Config
 
 	// ProxyAll sends requests to the addresses in the zone through the proxy of HTTPS_PROXY. Sources always use it.
@@ -51,12 +51,12 @@ type Config struct {
 	// private addresses.
 	ProxyByName bool
 
-	// Transport and GuardedTransport let a program use its own connections. Each replaces the transport that the fields above
-	// would make, and may be nil. Transport reaches the Sources, and the addresses in a test zone. GuardedTransport reaches the
-	// addresses in any other zone, and must refuse private ones, as those of package fetch do.
+	// Transport and GuardedTransport, if set, replace the transports that would be built from the fields above. Transport is used
+	// for Sources, and for the addresses in a test zone. GuardedTransport is used for the addresses in any other zone. It must
+	// reject private addresses, as the transports of package fetch do.
 	Transport, GuardedTransport http.RoundTripper
 
-	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
+	Timeout time.Duration // limits a whole refresh from one source; 0: DefaultTimeout
 }
 
 // Follower keeps the newest zone that it has verified, and never goes back to an older one. It implements
@@ -72,7 +72,7 @@ type Follower struct {
 	copyErr     atomic.Pointer[error]   // see CopyError
 	sourceErrs  atomic.Pointer[[]error] // see SourceErrors
 	missingKeys missingKeys
-	refusals    []atomic.Pointer[refusal] // the last 429 of each of Config.Sources
+	refusals    []atomic.Pointer[refusal] // the last 429 response, indexed like Config.Sources
 
 	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
 	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
@@ -141,9 +141,9 @@ const DefaultTimeout = 10 * time.Second
 // maxFallbackSources is how many nodes of registries are tried if the configured sources have no fresh zone.
 const maxFallbackSources = 3
 
-// Refresh fetches the zone from all configured sources. If none has a zone with a fresh timestamp, it also tries a few
-// of the registries in the zone. It returns nil if any source had a valid zone, unless another one reveals ErrSplit. The
-// Follower always keeps its last valid zone.
+// Refresh fetches the zone from all configured sources. If none serves a zone with a fresh timestamp, it also tries a few of the
+// registries in the zone. It returns nil if any source served a valid zone, except that ErrSplit from any source is always
+// returned. After a failure, the Follower keeps its last valid zone.
 func (f *Follower) Refresh(ctx context.Context) error {
 	const stopAtFresh = false
 	return f.refresh(ctx, stopAtFresh)
@@ -193,7 +193,8 @@ type refusal struct {
 	at  time.Time
 }
 
-// pollSource refreshes from one configured source. While that source's rate limit needs a pause, it repeats the last error.
+// pollSource refreshes from Config.Sources[i]. For sourceRetryInterval after a 429 response, it sends no request and returns that
+// error again.
 func (f *Follower) pollSource(ctx context.Context, i int) error {
 	if last := f.refusals[i].Load(); last != nil && time.Since(last.at) < sourceRetryInterval {
 		return last.err
@@ -206,10 +207,9 @@ func (f *Follower) pollSource(ctx context.Context, i int) error {
 	return err
 }
 
-// isFresh reports whether the timestamp of z has at least half of its validity left, which is when it has no warning.
+// isFresh reports whether the timestamp of z has at least half of its validity period left.
 func (f *Follower) isFresh(z *Zone) bool { return z.Timestamp().Warning(f.config.Now()) == "" }
 
-// refresh implements Refresh and RefreshQuickly.
 func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 	before := f.Zone()
 	expectsNewer := f.outdated.Swap(false)
@@ -229,8 +229,8 @@ func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 	return combineResults(errs)
 }
 
-// SourceErrors returns why each of Config.Sources was unusable at the last Refresh, with nil for one that was not. Refresh
-// itself succeeds as long as another source or a registry's node has the zone.
+// SourceErrors returns the result of the last Refresh for each of Config.Sources: an error if the source was unusable, and nil
+// otherwise. Refresh itself succeeds as long as any source or registry node serves the zone.
 func (f *Follower) SourceErrors() []error {
 	if errs := f.sourceErrs.Load(); errs != nil {
 		return slices.Clone(*errs)
@@ -266,7 +266,7 @@ func (f *Follower) pollRegistries(ctx context.Context, z *Zone) (errs []error) {
 	return errs
 }
 
-// sourceAtNode returns the copy of the zone that a registry's node serves.
+// sourceAtNode returns a Source for the copy of the zone that the registry node at baseURL serves.
 func (f *Follower) sourceAtNode(baseURL string) Source {
 	return SourceAt(strings.TrimSuffix(baseURL, "/")+wire.PathZone, f.Transport())
 }
@@ -335,13 +335,13 @@ func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 // DefaultRefresh is the usual interval between refreshes. A country's suspension can take that long to take effect.
 const DefaultRefresh = time.Minute
 
-// sourceRetryInterval is the longest interval between refreshes while a source is unusable, and also the pause for a source
-// that reports a rate limit.
+// sourceRetryInterval caps the refresh interval while a source is unusable. It is also how long a source is skipped after it
+// responds with status 429.
 const sourceRetryInterval = 20 * time.Second
 
-// Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone or a source
-// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s. A source that responds with status 429 is
-// left out for 20 s.
+// Run refreshes the zone periodically until ctx is done, and calls report with each result. every is the normal interval. Run
+// refreshes sooner while there is no zone or a source is unusable, and after a call to Hurry, but at most once per 5 s. A source
+// that responds with status 429 is skipped for 20 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -370,7 +370,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 	}
 }
 
-// interval returns the time until the next refresh, given the usual one.
+// interval returns the delay before the next refresh: every, or less while a source is unusable.
 func (f *Follower) interval(every time.Duration) time.Duration {
 	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)
@@ -397,7 +397,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
 
-	for _, role := range z.Roles[:timestampIndex] { // all files but the timestamp, whose expiry only marks answers as stale
+	for _, role := range z.Roles[:timestampIndex] { // skip the timestamp: its expiry only marks results as stale
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
 		}
@@ -423,8 +423,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	return r, err
 }
 
-// Remaining implements resolver.Federation. If the country departed has left the network, Remaining returns the countries
-// that clients still resolve. For any other country it returns nil.
+// Remaining implements resolver.Federation. If departed has the status Left, it returns the codes of all countries that are
+// active or leaving. Otherwise it returns nil.
 func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
 	z := f.Zone()
 	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {

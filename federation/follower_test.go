@@ -25,8 +25,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The zone is a TUF repository. The fixture's follower starts with version 1 of root and targets, which two of anna, ben and
-// cleo must sign. The key "online" signs timestamp and snapshot. "got 1, want 2" counts valid signatures.
+// The fixture's follower starts with version 1 of the TUF root and targets, which need signatures from two of anna, ben and cleo.
+// The key "online" signs the timestamp and the snapshot. In the expected errors, "got 1, want 2" is the number of valid
+// signatures.
 func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	t.Parallel()
 
@@ -146,7 +147,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
-	// A thief of the online key fast-forwards the timestamp, and the follower accepts that.
+	// An attacker with the online key raises the timestamp's version far ahead, and the follower accepts it.
 	fx.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
 	fx.must(fx.refresh())
 	restoreThiefsFiles := fx.backup()
@@ -177,7 +178,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	fx.must(fx.newFollower(repinned).Refresh(t.Context()))
 	fx.root = first
 
-	// The follower gets no further than the new root. Still, the stolen key is of no use from then on.
+	// The refresh fails just after the follower has fetched the new root. From then on, it still rejects the stolen key.
 	fx.must(os.Remove(filepath.Join(string(fx.dir), "2.targets.json")))
 	fx.wantError(fx.refresh(), registry.Unavailable, "2.targets.json")
 
@@ -221,7 +222,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	}
 }
 
-// The root expires after a year. The keeper cannot renew it: that takes a signed proposal that includes the board.
+// The root expires after a year. The keeper cannot renew it; renewal needs a signed proposal that sets Board.
 func TestBoardRenewsExpiredZone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -250,7 +251,7 @@ func TestKeeperSurvivesRollbackUnlessDecisionIsLost(t *testing.T) {
 		restore()
 	}
 
-	// If it loses a decision of the board, the keeper refuses to sign, also after a restart.
+	// If a restore loses a zone version that the board has published, the keeper refuses to sign, even after a restart.
 	fx.now = fx.now.Add(time.Hour)
 	fx.setStatus(federation.Suspended)
 	fx.must(fx.runKeeper())
@@ -279,7 +280,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 		p.Board = board.Of(fx.published())
 		fx.must(fx.publish(p, "anna", "ben"))
 
-		// Simulate a crash before the timestamp, and the files in unwritten, were written.
+		// Simulate a crash that happened before the new timestamp and the files listed in unwritten reached the disk.
 		fx.write(federation.TimestampFile, old)
 		for _, name := range unwritten {
 			fx.must(os.Remove(filepath.Join(string(fx.dir), name)))
@@ -295,7 +296,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 			fx.wantError(fx.publish(other, "anna", "ben"), registry.Conflict, "a different 2.targets.json")
 		}
 
-		// Publishing the same proposal again completes it, once.
+		// Publishing the same proposal again completes the publication. A further attempt is a conflict.
 		fx.must(fx.publish(p, "anna", "cleo"))
 		fx.must(fx.runKeeper())
 		fx.must(fx.refresh())
@@ -359,7 +360,7 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 	want := fx.published()
 
 	var all []federation.File
-	for i, entry := range rogue.Must(os.ReadDir(string(fx.dir)))[1:] { // without the lock
+	for i, entry := range rogue.Must(os.ReadDir(string(fx.dir)))[1:] { // skip the lock file
 		all = append(all, federation.File{Name: entry.Name(), Text: fx.read(entry.Name())})
 		f.Add(uint8(i), uint16(300), uint8(1), []byte("0"))
 	}

@@ -39,10 +39,10 @@ var (
 	errPage      = cause.WebPage.Attach(errors.New("the host or a proxy has answered with a page of its own instead of the file"))
 )
 
-// isAbsent reports whether err suggests that a file does not exist. A client finds the newest root file of the zone by
-// asking for the next version until one is missing, so a missing file is normal. A storage bucket that forbids listing
-// answers 403 for it, and the host of a single-page application answers with its index page. Treating these as "not found"
-// adds no risk, because a malicious source could just as well answer 404.
+// isAbsent reports whether err suggests that a file does not exist. A client finds the zone's newest root by requesting
+// successive versions until one is missing, so a missing file is normal. For a missing file, a storage bucket that forbids
+// listing responds with 403, and the host of a single-page application with its index page. Treating these as "not found" adds no
+// risk, because a malicious source could just as well respond with 404.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }
@@ -64,7 +64,7 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 
 	body := bufio.NewReader(res.Body)
 	if err := checkResponse(res, body); err != nil {
-		if name == TimestampFile || errors.Is(err, errPage) { // every zone has a timestamp, so this is not its host
+		if name == TimestampFile || errors.Is(err, errPage) { // this host does not serve the zone
 			outbound.Reject(res)
 		}
 		res.Body.Close()

@@ -39,7 +39,7 @@ func (f *Follower) Load() error {
 // CopyFails reports whether the local copy was damaged or could not be written at the last attempt.
 func (f *Follower) CopyFails() bool { return f.CopyError() != nil }
 
-// CopyError returns why CopyFails is true, or nil.
+// CopyError returns the error from the last attempt to load or write the local copy, or nil if the attempt succeeded.
 func (f *Follower) CopyError() error {
 	if err := f.copyErr.Load(); err != nil {
 		return *err
@@ -47,8 +47,8 @@ func (f *Follower) CopyError() error {
 	return nil
 }
 
-// withLock locks the directory, reloads the zone from it, and calls do. If the directory cannot be locked, it is still
-// read. do then receives the error of the lock, and must not write.
+// withLock locks the directory, reloads the zone from it, and calls do. If the directory cannot be locked, the zone is still
+// reloaded. In that case do receives the locking error, and must not write.
 func (f *Follower) withLock(do func(lockErr error) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -87,8 +87,8 @@ func (f *Follower) load() error {
 	}
 
 	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
-		// The directory lacks the pinned root, so any zone in it was verified against a different one. Remove the timestamp,
-		// which marks the directory as holding no zone. The next refresh then fetches everything.
+		// The directory lacks the pinned root, so any zone in it was verified against a different root. Remove the timestamp, so
+		// that the directory is treated as empty and the next refresh fetches everything.
 		_ = hostfs.Remove(filepath.Join(string(d), TimestampFile))
 		return nil
 	}

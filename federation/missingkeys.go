@@ -8,13 +8,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The root zone is the signed list of all registries and their keys. This file handles a registry's node that answers with
-// a signature by a key which the zone does not list. Either the node is lying, or this Follower's zone is out of date. The
-// resolver finds out with isNewest, which refreshes the zone. These refreshes are rate-limited, because any node can
-// trigger them.
+// The root zone is the signed list of all registries and their keys. This file handles a response from a registry node that is
+// signed by a key which the zone does not list. Either the node is lying, or this Follower's zone is out of date. The resolver
+// finds out by calling isNewest, which refreshes the zone. These refreshes are rate-limited, because any node can trigger them.
 
 const (
-	minRefreshInterval = 5 * time.Second // between two futile refreshes that a registry has triggered
+	minRefreshInterval = 5 * time.Second // minimum pause after a refresh that found no newer zone
 	maxMissingKeys     = 1000            // limit for the size of missingKeys.refreshed
 )
 
@@ -25,9 +24,9 @@ type missingKeys struct {
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. The node at the URL node has used a key that the zone of the given version
-// does not list. isNewest returns true if a refresh has confirmed that there is no newer zone, so the key is really
-// unknown. It returns false if there is a newer zone, or if it cannot tell yet.
+// isNewest implements resolver.Zone.IsNewest. It is called when a registry node, whose base URL is node, signs with a key that
+// the given zone version does not list. It returns true if a refresh confirms that no newer zone exists, so the key is really
+// unknown. It returns false if a newer zone exists, or if that cannot be determined yet.
 func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	keyHash := sha256.Sum256([]byte(key))
@@ -47,7 +46,8 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 		return false
 	}
 
-	// Only the board can make a refresh succeed, so a success does not count. The next decision may follow within seconds.
+	// Rate-limit only refreshes that find no newer zone. A node cannot cause a newer zone, since only the board publishes one,
+	// and the board may publish twice within seconds.
 	defer func() {
 		if unchanged() {
 			m.lastTry = f.config.Now()

@@ -29,7 +29,7 @@ func (fx *fixture) publishCountryChange(edit func(*federation.Country)) {
 	fx.must(fx.publish(p, "anna", "ben"))
 }
 
-// rotateLog has the registry sign with a new key, which the board admits.
+// rotateLog gives the registry a new checkpoint key, and publishes that key in the zone.
 func (fx *fixture) rotateLog() {
 	fx.registry.LogKey = testkit.Key()
 	fx.publishCountryChange(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: fx.registry.Key()}) })
@@ -48,7 +48,7 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
 
-	// resolveAfter advances the clock, resolves a passport, and expects an answer that is stale or fresh.
+	// resolveAfter advances the clock, resolves a passport, and expects a result whose Stale flag equals stale.
 	resolveAfter := func(later time.Duration, stale bool) {
 		t.Helper()
 		r, err := resolve(later)
@@ -57,11 +57,11 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 
 	resolveAfter(0, false)
 
-	// The resolver meets a new checkpoint key, refreshes the zone and finds the key there.
+	// The resolver sees an unknown checkpoint key, refreshes the zone and finds the key there.
 	fx.rotateLog()
 	resolveAfter(time.Minute, false)
 
-	// While the zone's host is down, the resolver serves its last answer as stale.
+	// While the zone's host is down, the resolver serves its cached result, marked as stale.
 	fx.rotateLog()
 	away := string(fx.dir) + ".away"
 	fx.must(os.Rename(string(fx.dir), away))
@@ -70,9 +70,9 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	resolveAfter(time.Second, true) // refreshes are rate-limited
 	resolveAfter(5*time.Second, false)
 
-	// A key that the board has never admitted is refused.
+	// A key that the zone has never listed is rejected.
 	fx.registry.LogKey = testkit.Key()
-	for _, later := range []time.Duration{time.Minute, 0} { // the second time takes no refresh
+	for _, later := range []time.Duration{time.Minute, 0} { // the second lookup triggers no refresh
 		fx.wantError(errorOf(resolve(later)), resolver.Unverifiable, "a key of the trust file")
 	}
 }
@@ -108,7 +108,7 @@ func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	fx.wantError(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))), resolver.Unverifiable, "not for this text")
 }
 
-// The registry has logged its policy before the version of the zone that admits it.
+// The registry's policy is signed by an accreditation key that only a newer version of the zone lists.
 func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -161,7 +161,7 @@ func TestLookupWaitsForZoneThatRegistryHasLogged(t *testing.T) {
 	fx.wantAnswer(false, r, err)
 }
 
-// The only witness gets a new key. Under the resolver's zone, the registry's checkpoints then have no quorum.
+// The only witness rotates its key. With the resolver's outdated zone, the registry's checkpoints then lack a quorum.
 func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The base zone has three countries and needs two witnesses and one auditor, so it has none to spare.
+// The base zone has three countries and one auditor. Its quorum is two witnesses and one auditor, so it has no spare cosigner.
 func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -31,7 +31,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		}
 	}
 
-	// restored gives fr a new log, and these accreditation keys.
+	// restored returns a change that gives fr a new log, as after a restore, and sets its accreditation keys.
 	restored := func(successor jws.Multikey, keys ...jws.Multikey) func(proposal) {
 		return func(p proposal) {
 			fr := *p.Countries.Find("fr")

@@ -21,17 +21,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// These tests cover faulty sources and disks, and single steps of the client workflow in the TUF specification, whose
-// section numbers they cite.
+// These tests cover faulty sources and disks, and individual steps of the TUF client workflow. Numbers such as 5.1 are sections
+// of the TUF specification.
 
-// Hosts of static files often answer a missing file with something other than 404. No error may show the password.
+// Static file hosts often respond to a request for a missing file with something other than 404. Errors must never contain the
+// URL's password.
 func TestRefreshFromStaticFileHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 
 	cases := map[string]struct {
-		missing http.HandlerFunc // answers for a file that does not exist
+		missing http.HandlerFunc // handles requests for missing files
 		empty   bool             // the host serves no file at all
 		want    string           // a part of the error, or empty for success
 	}{
@@ -51,7 +52,7 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
 
-			// Any decision will do: it publishes targets version 2 for the follower to fetch.
+			// Any change will do: it publishes targets version 2 for the follower to fetch.
 			fx.setStatus(federation.Leaving)
 
 			host := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -126,7 +127,7 @@ func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
 
 func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{".lock", ".new"} { // as on a read-only disk, and on a full one
+	for _, name := range []string{".lock", ".new"} { // simulate a read-only disk and a full disk
 		fx := newFixture(t)
 
 		// A directory in the place of the file makes the write fail.
@@ -157,7 +158,7 @@ func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 	}
 }
 
-// TUF 5.1: the clock passes the timestamp's 24 hours during the refresh, which must still succeed.
+// TUF 5.1: the timestamp expires while the refresh is running. The refresh must still succeed.
 func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -165,7 +166,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	fx.must(fx.follower.RefreshFrom(t.Context(), hookedSource{fx.dir, func(string) { fx.now = fx.now.Add(25 * time.Hour) }}))
 }
 
-// TUF 5.3.10: the root expires after a year. The follower may then only look for the next root.
+// TUF 5.3.10: once the root has expired, after a year, the follower must request only the next root.
 func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -188,7 +189,7 @@ func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	fx.must(fx.refresh())
 	restore()
 
-	for _, key := range []string{"new", "first"} { // the follower sees both roots at once
+	for _, key := range []string{"new", "first"} { // the follower's next refresh fetches both new roots
 		fx.keys["new"] = testkit.Key()
 		fx.keys["first"] = first
 		p := fx.propose()
@@ -221,7 +222,7 @@ func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 	fx.wantError(fx.newFollower(t.TempDir()).Refresh(t.Context()), registry.Unverifiable, "too long")
 }
 
-// TUF 5.3.3: the limit ends the walk, and is no failure.
+// TUF 5.3.3: reaching the limit on new roots stops the fetch without an error.
 func TestRootChainResumesAfterLimit(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

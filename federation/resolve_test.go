@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// newResolver returns a resolver on the fixture's clock.
+// newResolver returns a resolver that uses the fixture's clock.
 func (fx *fixture) newResolver(trust resolver.Trust) *resolver.Resolver {
 	return resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 }
@@ -57,7 +57,8 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.follower.Refresh(t.Context()))
 
-	// The registry follows a newer zone than the resolver can fetch: answers are first stale, then refused.
+	// The registry has logged a newer zone version than the resolver can fetch. Results are marked stale at first, and then
+	// lookups fail.
 	fx.setStatus(federation.Active)
 	fx.registry.Follow(fx.published().Version)
 	away := string(fx.dir) + ".away"
@@ -107,7 +108,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	}
 }
 
-// When the zone replaces a country's accreditation key or log key, answers under the old key fail, even cached ones.
+// When the zone replaces a country's accreditation key or log key, results signed with the old key are rejected, even if cached.
 func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(c, other *federation.Country){
@@ -128,7 +129,7 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 	}
 }
 
-// A country uses a key as soon as the board has admitted it. A resolver may learn of that a minute later.
+// A country uses a key as soon as the board has published it in the zone, but a resolver may refresh its zone a minute later.
 func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -143,7 +144,7 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	resolve := fx.newResolveFunc(fx.follower)
 	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "accredits with the key")
 
-	// If the node does not say which zone it follows, the lookup fails as unreachable.
+	// If the node cannot serve the log entry with its zone version, the lookup fails as Unreachable.
 	view := fx.registry.Seal()
 	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()
@@ -158,7 +159,7 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 
 	fx.wantError(errorOf(uncached.Resolve(t.Context(), string(fx.registry.Alice))), resolver.Unreachable, "")
 
-	// The board admits the registry's key. Only the registry has seen that so far.
+	// The board adds the registry's key to the zone. The registry has the new zone, but the resolver does not.
 	publishKeys(own)
 	fx.registry.Follow(fx.published().Version)
 	fx.wantError(errorOf(resolve(0)), resolver.Stale, "this resolver has only")
@@ -179,7 +180,8 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishLogs(own)
 
-	// The follower learns of the registry's key while the node is answering. A hedged copy of the request shares that refresh.
+	// The follower refreshes, and so learns the registry's key, while the node handles the lookup. OnceValue keeps a hedged
+	// request from refreshing again.
 	refresh := sync.OnceValue(func() error { return fx.follower.Refresh(t.Context()) })
 	view := fx.registry.Seal()
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
@@ -230,7 +232,7 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 		fx.must(errorOf(resolve(time.Minute)))
 	}
 
-	// The registry is restored from a backup that is older than both decisions, and starts a new log.
+	// The registry is restored from a backup that predates both zone changes, and starts a new log.
 	backup.Origin += "/2"
 	backup.Epoch = 2
 	backup.Skew = fx.registry.Skew
@@ -245,7 +247,7 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	}
 }
 
-// publishAndRefresh publishes a decision about the registry's country, and follows it.
+// publishAndRefresh publishes a change to the zone entry of the registry's country, and refreshes the follower.
 func (fx *fixture) publishAndRefresh(edit func(*federation.Country)) {
 	fx.Helper()
 	fx.publishCountryChange(edit)

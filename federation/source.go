@@ -29,7 +29,7 @@ type Source interface {
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 }
 
-// The names of files.
+// Names of the zone's timestamp file and of its only TUF target.
 const (
 	TimestampFile = "timestamp.json"
 	Target        = "countries.json"
@@ -38,7 +38,7 @@ const (
 // RoleFile returns the file name of one version of a TUF role: root, targets or snapshot.
 func RoleFile(role string, version int64) string { return fmt.Sprintf("%d.%s.json", version, role) }
 
-// TargetFile returns the name of the countries.json with this SHA-256.
+// TargetFile returns the file name under which the countries.json with the SHA-256 hash sum is published.
 func TargetFile(sum []byte) string { return fmt.Sprintf("%x.%s", sum, Target) }
 
 // fileName matches the names of all files of a zone.
@@ -53,7 +53,7 @@ func Read(ctx context.Context, from Source, name string) ([]byte, error) {
 	return readAtMost(ctx, from, name, unknownLength)
 }
 
-// unknownLength is the length of a file that no signed metadata describes.
+// unknownLength is passed to readAtMost when no signed metadata gives the file's length.
 const unknownLength = 0
 
 // readAtMost is like Read, but also rejects a file that is longer than length, which comes from signed metadata.
@@ -117,7 +117,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	return nil, fileowner.Explain(path, err)
 }
 
-// File is a file of a zone.
+// File is the name and content of one file of the root zone.
 type File struct {
 	Name string
 	Text []byte

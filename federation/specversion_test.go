@@ -56,7 +56,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 			"":       "expected 1.",
 		} {
 			if role != "timestamp" && spec != "1.1.0" && spec != "2.0.0" {
-				continue // all roles share one check, so one role covers the odd versions
+				continue // all roles share one check, so test the other versions only once
 			}
 			t.Run(role+" "+spec, func(t *testing.T) {
 				t.Parallel()
@@ -103,7 +103,7 @@ func TestRootOfNewerTUFVersionCannotBePinned(t *testing.T) {
 	fx.wantError(err, registry.Unverifiable, "upgrade dcann")
 }
 
-// An operator who is told that the copy is damaged moves it away, and loses the protection against a rollback.
+// An operator who is told that the local copy is damaged would move it away, and so lose rollback protection.
 func TestCopyOfNewerTUFVersionIsNotReportedAsDamaged(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {

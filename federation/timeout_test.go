@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// One of two sources never answers. RefreshQuickly, which commands use, gives up on it after 2 seconds. Refresh, which
-// servers use, waits for the whole timeout. The clock is synthetic.
+// One of two sources never responds. RefreshQuickly, which commands use, gives up on it after 2 seconds. Refresh, which servers
+// use, waits for the whole timeout. The test uses a fake clock.
 func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -31,10 +31,10 @@ import (
 //   - The timestamp may be requested before the root is checked, but is never used before (earlytimestamp.go).
 //   - Consistent snapshots are required (5.3.12), and delegations are not followed (5.6.7).
 
-// update is one run of the workflow against one source.
+// update is one run of the TUF client workflow against one source. Numbers such as 5.1 are steps in the TUF specification.
 type update struct {
 	start   time.Time // 5.1: every check uses this one time
-	roots   []File    // 5.2: from the root that the user has supplied to the newest trusted one; 5.3 appends to them
+	roots   []File    // 5.2: from the pinned root to the newest trusted one; step 5.3 appends to it
 	current *Zone     // the trusted timestamp, snapshot and targets; can be nil
 	from    Source
 }
@@ -49,7 +49,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err != nil {
 		return nil, err
 	}
-	if root := r.root(); !root.Expires.After(u.start) { // 5.3.10
+	if root := r.root(); !root.Expires.After(u.start) { // TUF 5.3.10
 		return nil, unverifiable("%s", root.Warning(u.start))
 	}
 
@@ -59,7 +59,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	sameRoot := u.current != nil && u.current.Roles[rootIndex].Version == r.root().Version
 	timestamp := r.files[0].Text // the only file that r has fetched so far
 	if sameRoot && bytes.Equal(timestamp, u.current.timestampText()) {
-		return u.current, u.current.CheckTime(u.start) // 5.4.3.1: nothing is new
+		return u.current, u.current.CheckTime(u.start) // TUF 5.4.3.1: the zone is unchanged
 	}
 
 	z, err := r.loadRest(ctx)
@@ -73,7 +73,8 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 		return nil, err
 	}
 
-	// 5.4.3.1: discard a different timestamp with the trusted version. Its files were read only to detect a split.
+	// TUF 5.4.3.1: discard a timestamp that differs from the trusted one but has the same version. The files that it points to
+	// were fetched only to detect ErrSplit.
 	if u.trustsOnlineFiles() && z.Timestamp().Version == u.current.Timestamp().Version {
 		return u.current, u.current.CheckTime(u.start)
 	}
@@ -90,8 +91,8 @@ func (u *update) updateRoot(ctx context.Context) error {
 	return err
 }
 
-// trustsOnlineFiles reports whether a new timestamp and snapshot must have at least the versions of the current ones. That
-// is the normal case, with two exceptions in which the current versions may be too high:
+// trustsOnlineFiles reports whether the current timestamp and snapshot versions are the lower bound for new ones. Normally they
+// are. They may be too high, and are then ignored, in two cases:
 //
 //   - They lie in the future, because this machine's clock was ahead when it accepted them.
 //   - A later root has changed the online key (5.3.11). A thief of the old key may have signed very high versions.
@@ -126,11 +127,12 @@ func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 	return nil
 }
 
-// lagsBehind explains an older zone. One fetch cannot tell a node or a mirror that is about to catch up from an attack.
+// lagsBehind is appended to errors about a source that serves an older zone. A single fetch cannot distinguish a lagging node or
+// mirror from a rollback attack.
 const lagsBehind = "This copy is behind, which is normal just after a change; if that lasts, it is outdated or was rolled back"
 
-// checkRollback rejects a zone that is older than the current one (5.4.3.1, 5.4.3.2, 5.5.5). Root and targets can never
-// go back, even after a change of keys.
+// checkRollback rejects a zone that is older than the current one (TUF 5.4.3.1, 5.4.3.2, 5.5.5). The root and targets versions
+// may never decrease, even after a key rotation.
 func (u *update) checkRollback(z *Zone) error {
 	if u.current != nil && u.current.Version.After(z.Version) {
 		return unverifiable("it has root version %d and targets version %d: expected at least %d and %d. %s",
@@ -186,13 +188,13 @@ func newLoader(root []byte, from Source) (_ *loader, err error) {
 		return nil, refusedFile("root", root, err)
 	}
 
-	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
+	if !t.Root.Signed.ConsistentSnapshot { // TUF 5.3.12
 		return nil, unverifiable("version %d of the zone's root file turns consistent snapshots off: "+
 			"its TUF field 'consistent_snapshot' must be true",
 			t.Root.Signed.Version)
 	}
 
-	t.RefTime = time.Time{} // turns off go-tuf's checks of expiry; Zone.CheckTime does them
+	t.RefTime = time.Time{} // disables go-tuf's expiry checks; Zone.CheckTime performs them
 	return &loader{trusted: t, from: from}, nil
 }
 
@@ -238,7 +240,7 @@ func (r *loader) updateSnapshot(ctx context.Context) error {
 // updateTargets fetches and verifies the targets that the snapshot names (5.6.1 to 5.6.4).
 func (r *loader) updateTargets(ctx context.Context) error {
 	meta := r.trusted.Snapshot.Signed.Meta["targets.json"]
-	if meta == nil { // 5.5.5
+	if meta == nil { // TUF 5.5.5
 		return unverifiable("the root zone's snapshot file does not list targets.json")
 	}
 
@@ -251,7 +253,8 @@ func (r *loader) updateTargets(ctx context.Context) error {
 		return err
 	}
 
-	// Beyond TUF, the targets name the root that they were signed for. So a source cannot withhold the newest root.
+	// As an extension to TUF, the targets file names the root that it was signed for, so a source cannot withhold the newest
+	// root.
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
@@ -264,7 +267,7 @@ func (r *loader) updateTargets(ctx context.Context) error {
 // fetchTarget fetches, verifies and parses countries.json (5.7).
 func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
 	meta := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
-	if meta == nil || len(meta.Hashes["sha256"]) == 0 { // 5.7.2
+	if meta == nil || len(meta.Hashes["sha256"]) == 0 { // TUF 5.7.2
 		return c, unverifiable("the root zone's targets.json does not list %s with a SHA-256", Target)
 	}
 
@@ -278,7 +281,7 @@ func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
 	return c, err
 }
 
-// loadRest runs the steps after the timestamp, and returns the zone.
+// loadRest fetches and verifies the snapshot, the targets and countries.json, and returns the zone. Call updateTimestamp first.
 func (r *loader) loadRest(ctx context.Context) (_ *Zone, err error) {
 	defer recoverMalformed(&err)
 	if err := r.updateSnapshot(ctx); err != nil {

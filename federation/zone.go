@@ -23,9 +23,9 @@ import (
 // which hold the hash of the list. An online key regularly signs the snapshot and the timestamp, to show that the zone is
 // current. The version of these two is the Unix time of their signing.
 
-// How long the files are valid.
+// Validity periods of the zone's signed files.
 const (
-	BoardValidity     = 365 * 24 * time.Hour // of root and targets
+	BoardValidity     = 365 * 24 * time.Hour // for root and targets, which the board signs
 	SnapshotValidity  = 7 * 24 * time.Hour
 	TimestampValidity = 24 * time.Hour
 
@@ -89,7 +89,7 @@ func Countdown(left time.Duration) string {
 	return fmt.Sprintf("%d min", left/time.Minute)
 }
 
-// Timestamp returns the role of timestamp.json.
+// Timestamp returns the version and expiry of timestamp.json.
 func (z *Zone) Timestamp() Role { return z.Roles[timestampIndex] }
 
 func (z *Zone) timestampText() []byte { return z.files[len(z.files)-1].Text }
@@ -177,7 +177,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 	}
 }
 
-// HasRoot reports whether the directory has this root. It compares only the signed content, not the formatting.
+// HasRoot reports whether d contains the given root file. It compares only the signed content, not the formatting.
 func (d Dir) HasRoot(root []byte) bool {
 	var err error
 	defer recoverMalformed(&err)
@@ -265,9 +265,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 // ErrSplit means that the board has signed two different zones with the same version. Its kind is Unverifiable.
 var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
-// CheckBoardFollows checks that the files which the board signs, root and targets, are a valid continuation of an earlier
-// zone. It rejects z if they are older than those of earlier, or contradict them. earlier may be nil. The error's kind is
-// Unverifiable.
+// CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of an earlier zone. It
+// fails if they are older than the earlier zone's, or conflict with them. earlier may be nil. The error's kind is Unverifiable.
 func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	switch {
 	case earlier == nil || z.Version == earlier.Version:

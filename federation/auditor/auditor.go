@@ -1,28 +1,28 @@
-// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change. It
-// replays every leaf to check that the registry has obeyed the rules, which package audit implements. This package fetches
-// and stores the leaves, and stores the evidence if the registry breaks a rule. A witness, which only checks that the log
-// is append-only, becomes an auditor by calling [Auditor.Audit] before it cosigns.
+// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change. It replays every leaf
+// to check that the registry has obeyed the rules, which package audit implements. This package fetches and stores the leaves,
+// and stores the evidence if the registry breaks a rule. A witness, which only checks that the log is append-only, becomes an
+// auditor by calling [Auditor.Audit] before it cosigns.
 //
-// A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each
-// checkpoint is a seal: a leaf that records the time and the root hash of the registry's data.
+// A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each checkpoint is a
+// seal: a leaf that records the time and the root hash of the registry's map.
 //
-// A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can
-// delay the auditor, but cannot make it accuse the registry.
+// A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can delay the
+// auditor, but cannot make it accuse the registry.
 //
 // Each log has a directory, as in package witness:
 //
 //	leaves       all leaves, 82 bytes each
 //	audited      how many leaves were validated, their root, and the largest checkpoint seen
-//	state/       what the rules know after those leaves; a cache of them (package auditstore)
-//	suspicion    a broken rule that is not confirmed yet; it blocks all approvals meanwhile
+//	state/       the result of replaying those leaves; only a cache (package auditstore)
+//	suspicion    a rule violation that is not confirmed yet; it blocks all approvals meanwhile
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// New leaves are written first, then audited, and then the state. So after a crash the state can only be behind, and a start
-// replays the leaves that it lacks. A state that is ahead or damaged is rebuilt.
+// New leaves are written first, then the file audited, and then the state. So after a crash the state can only be behind, and the
+// missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
 //
-// Start reading at Auditor.Audit. mirror.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
-// the state, suspicion.go confirms a broken rule, and rewind.go follows a restore. tail.go repairs the newest leaves, and
-// recheck.go the others.
+// Start reading at Auditor.Audit. mirror.go validates new leaves, and download.go fetches them. load.go opens or rebuilds the
+// state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored leaves, and
+// recheck.go the older ones.
 package auditor
 
 import (
@@ -46,19 +46,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config configures an Auditor.
 type Config struct {
-	Data  string           // directory; only one Auditor at a time may use it
-	Trust *proof.Trust     // holds the key of the log
+	Data  string           // data directory; only one Auditor at a time may use it
+	Trust *proof.Trust     // must list the log's key
 	Nodes []*client.Client // nodes of one registry; at least one of them must serve the signed log
 	Now   func() time.Time
 
-	Log    *slog.Logger       // optional; gets what the auditor has found wrong with its own files
-	Budget *auditstore.Budget // optional; the auditors of one process share it
+	Log    *slog.Logger       // optional; receives warnings about damage to the auditor's own files
+	Budget *auditstore.Budget // optional memory budget, shared by all auditors in a process
 }
 
-// Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher epoch,
-// and the Auditor moves on to that. It is safe for concurrent use.
+// Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher timeline
+// number, and the Auditor switches to that log. It is safe for concurrent use.
 type Auditor struct {
 	config   Config
 	fs       vfs.FS
@@ -70,14 +69,14 @@ type Auditor struct {
 
 	lock      chan struct{}      // a lock, held while a job runs; guards the fields below
 	mirrors   map[string]*mirror // by origin
-	preferred int                // index of the node to ask first, modulo the number of nodes
+	preferred int                // index of the node to try first, modulo the number of nodes
 }
 
-// status is what an Auditor and its mirrors tell each other. It needs no lock.
+// status is the state that an Auditor shares with its mirrors. Its fields are atomic, so it needs no lock.
 type status struct {
 	progress atomic.Pointer[Progress]
-	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
-	settled  atomic.Bool   // none of the registry's logs has a suspicion
+	epoch    atomic.Uint64 // timeline number of the registry's newest published log
+	settled  atomic.Bool   // no stored suspicion of a rule violation is left to check
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
@@ -91,32 +90,32 @@ type Progress struct {
 	Origin   string    `json:"origin"`
 	Audited  int64     `json:"audited"`  // number of audited leaves
 	Size     int64     `json:"size"`     // size of the largest checkpoint
-	Subjects int       `json:"subjects"` // number of distinct things, such as passports, that the leaves are about
-	Time     wire.Time `json:"time"`     // of the last audited leaf
+	Subjects int       `json:"subjects"` // number of distinct subjects (records, strands and so on) in the log
+	Time     wire.Time `json:"time"`     // time of the last audited leaf
 
 	Activity  Activity `json:"-"`
-	Rechecked int64    `json:"-"` // leaves that the present pass of RecheckLeaves has read
+	Rechecked int64    `json:"-"` // leaves read so far by the current pass of RecheckLeaves
 }
 
-// Activity is long work on the auditor's own files. Meanwhile it approves nothing. The zero value stands for none.
+// Activity identifies a long-running operation on the auditor's local state, during which it approves no checkpoint. The zero
+// value means that none is running.
 type Activity int
 
-// The activities.
 const (
-	Replaying  Activity = iota + 1 // it loads, rebuilds or rewinds its state
-	Confirming                     // it rebuilds its state to confirm that the log has broken a rule
+	Replaying  Activity = iota + 1 // loading, rebuilding or rewinding the state
+	Confirming                     // rebuilding the state to confirm a suspected rule violation
 )
 
 // Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
 type Finding struct {
 	Detail   string
 	Evidence string // path of the evidence file
-	Final    bool   // the log will never be approved again; false if only its clock is wrong
+	Final    bool   // the log will never be approved again; false if only the registry's clock is wrong
 }
 
 func (f *Finding) Error() string { return f.Detail }
 
-// Unwrap returns the kind, for errors.Is.
+// Unwrap returns registry.Unverifiable, for errors.Is.
 func (f *Finding) Unwrap() error { return registry.Unverifiable }
 
 // New returns an Auditor. It does no I/O.
@@ -136,12 +135,13 @@ func New(c Config) *Auditor {
 	return a
 }
 
-// SetRegistry replaces Trust and Nodes of the Config.
+// SetRegistry replaces Config.Trust and Config.Nodes.
 func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
 	a.registry.Store(&registryConfig{trust, nodes})
 }
 
-// Close interrupts any long work, makes the state durable, and closes the files. No call may be running.
+// Close interrupts any background work, flushes the state to disk, and closes the files. It must not be called concurrently with
+// other methods.
 func (a *Auditor) Close() (err error) {
 	a.closeOnce.Do(func() { close(a.closing) })
 	a.lock <- struct{}{}
@@ -156,9 +156,9 @@ func (a *Auditor) Close() (err error) {
 // Progress returns the progress of the latest audit. It is zero before the first.
 func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
-// AuditPublished fetches the published checkpoint of each node, and audits them from oldest to newest. The error is the
-// first final Finding, or else the result for the newest checkpoint. It first settles any stored suspicion, for which it
-// needs no node.
+// AuditPublished fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It returns the first
+// final Finding, or else the result for the newest checkpoint. Before contacting any node, it confirms or dismisses any stored
+// suspicion of a rule violation.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
@@ -179,11 +179,11 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 		return cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Size, y.Size))
 	})
 	all = slices.Compact(all)
-	all = slices.DeleteFunc(all, func(c proof.Checkpoint) bool { return c.Note == "" }) // the nodes that failed
+	all = slices.DeleteFunc(all, func(c proof.Checkpoint) bool { return c.Note == "" }) // drop the results of nodes that failed
 
-	err := errs[0] // the result if no node has answered
+	err := errs[0] // returned if every node has failed
 	for _, c := range all {
-		a.status.epoch.Store(all[len(all)-1].Epoch) // from now on, Audit refuses checkpoints of older epochs
+		a.status.epoch.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
 		err = a.Audit(ctx, c.Note)
 		if f, found := errors.AsType[*Finding](err); found && f.Final {
 			break
@@ -192,7 +192,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 	return err
 }
 
-// published returns the checkpoint of a node, with its cosignatures.
+// published fetches a node's published checkpoint, including its cosignatures, and verifies the log's signature.
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
 	if err != nil { // always Unavailable: a node's error must not end the audit
@@ -205,11 +205,11 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 	return c, nil
 }
 
-// Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew
-// of this machine's clock. If ctx ends, the progress so far is kept, and work on the auditor's own files continues.
+// Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew of
+// this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in the background.
 //
-// The error is a *Finding, audit.ErrUnknownType or an error of the disk. Or it is of kind Unverifiable for a wrong signature
-// or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
+// The error may be a *Finding, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong signature or
+// time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
 func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
@@ -219,7 +219,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.status.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
+	if c.Epoch < a.status.epoch.Load() { // else a replayed checkpoint would load an ended log
 		return errEnded(c.Origin)
 	}
 

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+// mustSucceed panics if a setup step fails. For steps that return a value, use rogue.Must.
 func mustSucceed(err error) {
 	if err != nil {
 		panic(err)
@@ -53,7 +53,7 @@ func clientOf(n *rogue.Node) *client.Client {
 	return rogue.Must(client.New(n.URL, client.Options{Timeout: 2 * time.Minute}))
 }
 
-// restart replaces the auditor by a new one on the same data.
+// restart closes the auditor, and starts a new one on the same data directory.
 func (f *fixture) restart() {
 	next := New(f.config)
 	if err := f.Close(); err != nil {
@@ -62,8 +62,8 @@ func (f *fixture) restart() {
 	f.Auditor = next
 }
 
-// expectAudit lets the node serve h, runs an audit, and expects an error of this kind that contains text. A nil kind
-// means success.
+// expectAudit makes the node serve h, runs an audit, and expects an error of the given kind that contains text. A nil kind means
+// success.
 func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.Helper()
 	f.node.Show(h)
@@ -100,9 +100,9 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.expectAudit(withoutTile("258"), registry.Unavailable, "does not serve")
 
 	f.restart()
-	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
+	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // simulate a torn write
 
-	// The tiles 000 to 099 are no longer needed. The subjects are the new passports and the fixture's four.
+	// The resumed audit must not need tiles 000 to 099. It counts the new passports and the fixture's four subjects.
 	f.expectAudit(withoutTile("0"), nil, "")
 	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
 		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
@@ -113,7 +113,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 // A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
-	// Each key is a part of the expected finding. earlier is the registry before it grew by 600 entries.
+	// Each map key is a substring of the expected finding. earlier is a copy of the registry from before its last 600 entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
 			r.TakeMap(earlier)
@@ -166,7 +166,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	}
 }
 
-// Damage that the log's key has not signed fails one audit, but does not stop later ones.
+// Bad data that is not signed with the log's key fails one audit, but does not stop later audits.
 func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -183,7 +183,7 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
-	// The auditor's own copy is damaged, and it has no state. Without its file of progress, it audits the log anew.
+	// Corrupt the auditor's leaves file and delete its state. Once auditedFile is removed too, it audits the log from the start.
 	f.restart()
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
@@ -194,14 +194,14 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	f.expectAudit(f.Seal(), nil, "")
 }
 
-// The audit reaches the end of the log even if the first of two nodes is of no use.
+// The audit reaches the end of the log even if the first of two nodes is faulty.
 func TestOneHonestNodeIsEnough(t *testing.T) {
 	t.Parallel()
 	f, bad := newFixture(t), rogue.NewNode()
 	defer bad.Close()
 	f.config.Nodes = []*client.Client{clientOf(bad), clientOf(f.node)}
 
-	// That node is behind, serves another registry, or answers 404.
+	// The faulty node lags, serves another registry, or responds with 404.
 	for _, badHandler := range []http.Handler{f.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
 		bad.Show(badHandler)
 		f.restart()
@@ -213,8 +213,8 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	}
 }
 
-// The registry erases a passport a minute after its deactivation, although its policy demands 72 hours. It then stops
-// serving the policy's bundle. The auditor still knows the policy from the audit before.
+// The registry erases a passport a minute after its deactivation, although its policy requires 72 hours. It then stops serving
+// the policy's bundle. The auditor must use the policy that it fetched in the previous audit.
 func TestAuditorRemembersWithheldPolicy(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -33,8 +33,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// BenchmarkAudit runs dcann audit on the log of a country (see ledger.addPassports), which this process serves over HTTP. It
-// prints the time, the CPU time and the peak resident memory of each run.
+// BenchmarkAudit runs dcann audit on a synthetic country-sized log (see ledger.addPassports), which this process serves over
+// HTTP. It prints the wall time, CPU time and peak resident memory of each run.
 func BenchmarkAudit(b *testing.B) {
 	programs := []*program{{name: "this", path: proc.Binary(b), data: b.TempDir()}}
 	if *baseline != "" {
@@ -64,7 +64,7 @@ func BenchmarkAudit(b *testing.B) {
 		c.run(upgraded, "upgrade from the baseline")
 	}
 
-	c.grow(min(passports/100, 1600)) // just too few leaves for a flush, which is the worst case
+	c.grow(min(passports/100, 1600)) // worst case: just too few leaves to trigger a flush
 	for _, p := range programs {
 		c.killAfterAudit(p)
 	}
@@ -82,7 +82,7 @@ func BenchmarkAudit(b *testing.B) {
 // program is one release of dcann, with its data directory.
 type program struct{ name, path, data string }
 
-// benchCountry is a registry that always shows a fresh seal.
+// benchCountry is a fake registry that publishes a fresh seal before each run.
 type benchCountry struct {
 	*fixture
 	ledger    *ledger
@@ -103,7 +103,7 @@ func (c *benchCountry) grow(passports int) {
 	c.view = c.view.GrownTo(c.ledger.leaves)
 }
 
-// publish repeats the last seal with the present time, and serves the log.
+// publish appends a seal with the same map root and the current time, and serves the log.
 func (c *benchCountry) publish() {
 	g := c.ledger
 	root, _, _ := g.leaves[len(g.leaves)-1].Seal()
@@ -115,7 +115,7 @@ func (c *benchCountry) publish() {
 	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.Key()+"\nquorum none\n"), 0o600))
 }
 
-// restore starts a new log. The ledger's map no longer fits it, so it can only be published.
+// restore starts a new log from backup. The new ledger has no map, so publish still works but grow does not.
 func (c *benchCountry) restore(backup rogue.View) {
 	c.Registry = c.Restore(c.Registry)
 	c.ledger = &ledger{epoch: c.Epoch, leaves: slices.Clone(backup.Leaves)}
@@ -145,8 +145,8 @@ func (c *benchCountry) run(p *program, what string) {
 		what, p.name, c.view.Size, time.Since(began).Seconds(), cpu.Seconds(), <-peakKiB>>10)
 }
 
-// watchPeakMemory sends a process's peak resident memory once it has ended. The figure that Wait returns would include this
-// process's own memory at the time of the fork.
+// watchPeakMemory polls a process's peak resident memory, and sends the result, in KiB, when the process exits. The figure from
+// Wait would include this process's own memory at the time of the fork.
 func watchPeakMemory(pid int) <-chan int64 {
 	result := make(chan int64, 1)
 	go func() {
@@ -185,12 +185,12 @@ func (c *benchCountry) stateBytes(p *program) (total int64) {
 	return total
 }
 
-// liveHeap starts an auditor on the data of p in this process, and returns the heap that it holds.
+// liveHeap runs an in-process auditor on p's data directory, and returns its live heap size and the number of subjects.
 func (c *benchCountry) liveHeap(p *program) (bytes int64, subjects int) {
 	heap := func() int64 {
 		var stats runtime.MemStats
 		runtime.GC()
-		runtime.GC() // empties the pools
+		runtime.GC() // a second GC empties the sync.Pools
 		runtime.ReadMemStats(&stats)
 		return int64(stats.HeapAlloc)
 	}

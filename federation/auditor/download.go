@@ -14,33 +14,35 @@ import (
 // batchLeaves is how many leaves are fetched, validated and stored at a time.
 const batchLeaves = tileWidth * tileWidth
 
-// The number of parallel requests for tiles. manyFetchers fit into one HTTP/2 connection to a node, and bring a batch in four
-// round trips. On a narrow line they can time out together, and a low rate limit refuses them. fewFetchers then do the rest.
+// Numbers of concurrent tile requests. manyFetchers requests fit into one HTTP/2 connection, and fetch a batch in four round
+// trips. On a slow link they may all time out, and a low rate limit may reject them. The missing tiles are then fetched with
+// fewFetchers.
 const (
 	manyFetchers = 64
 	fewFetchers  = 8
 )
 
-// download gets the leaves of one checkpoint from one node. It does not check them: mirror.extend does.
+// download fetches the leaves of one checkpoint from one node. Verifying them is left to mirror.extend.
 type download struct {
 	node   *client.Client
 	target proof.Checkpoint
 	former storedLog // the log before a restore; zero if there is none
 }
 
-// batch is a run of leaves, with the proved size and root hash that the log has at its end.
+// batch is a sequence of consecutive leaves, with the log's proven size and root hash after the last of them.
 type batch struct {
 	leaves []merkle.Leaf
 	end    proof.Prefix
 }
 
-// run sends the leaves from an index on, in order. It fetches the next batch while the receiver validates the last.
+// run sends the leaves, starting at index from, to batches in order. It fetches the next batch while the receiver validates the
+// previous one.
 func (d download) run(ctx context.Context, from int64, batches chan<- batch) error {
 	hashes := d.node.Tiles(ctx, d.target)
 	for from < d.target.Size {
 		to := d.target.Size
 		if to-from > batchLeaves {
-			to = from - from%batchLeaves + batchLeaves // the proofs of such round sizes share their tiles
+			to = from - from%batchLeaves + batchLeaves // proofs for aligned sizes share tiles
 		}
 
 		var b batch
@@ -67,7 +69,7 @@ func (d download) run(ctx context.Context, from int64, batches chan<- batch) err
 	return nil
 }
 
-// leafTile is one tile of leaves. leaves is nil while it is missing.
+// leafTile is one tile of leaves. leaves is nil until the tile has been fetched or reused.
 type leafTile struct {
 	index  int64
 	leaves []merkle.Leaf
@@ -98,7 +100,7 @@ func (d download) leaves(ctx context.Context, from, to int64) ([]merkle.Leaf, er
 	return leaves[from%tileWidth:], nil
 }
 
-// fetch requests the missing tiles. After an error, those that have arrived stay.
+// fetch downloads the tiles whose leaves are still nil. On an error, the tiles that were fetched keep their leaves.
 func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) error {
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(fetchers)
@@ -114,8 +116,8 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse takes from the former log each full tile that has the same hash in the target. A restored registry begins with the
-// leaves of its backup, so this saves most downloads if the former state could not be rewound.
+// reuse fills in each full tile from the stored pre-restore log, if the tile has the same hash in the target log. A restored
+// registry's log begins with the leaves in its backup, so this saves most downloads when the old state could not be rewound.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The backup ends in tile 5, and both logs go on differently from there. The auditor's copy of tile 2 is damaged.
+// The backup ends in tile 5, and the old and new logs diverge from there. The auditor's copy of tile 2 is damaged.
 func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -53,12 +53,13 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 		t.Errorf("fetched the tiles %v, want %v", fetched, want)
 	}
 
-	// The new log's files stand on their own.
+	// After a restart, the audit succeeds from the new log's own files.
 	f.restart()
 	f.expectAudit(restored, nil, "")
 }
 
-// Each answer takes one round trip of virtual time. The checkpoint and the policy take one each, and the log has 41 tiles.
+// Each response takes one round trip of virtual time. The checkpoint and the policy need one round trip each, and the log has 41
+// tiles.
 func TestDistantAuditFetchesManyTilesAtOnce(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -68,7 +69,8 @@ func TestDistantAuditFetchesManyTilesAtOnce(t *testing.T) {
 		view := r.Seal()
 		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
 
-		// roundTrips audits a node that refuses more than a number of requests at a time.
+		// roundTrips audits a node that accepts at most capacity concurrent requests, and returns the number of round trips
+		// taken.
 		roundTrips := func(capacity int32) int {
 			var running atomic.Int32
 			node := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
-// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. An auditor also runs
-// a witness in the same directory, and that witness may have written the file.
+// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. The witness that shares the
+// auditor's directory may also have written such a file.
 func (m *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := m.dir.Evidence(claim); kept && m.failed == nil {
@@ -26,14 +26,14 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	}
 	path, err := m.dir.Keep(e, section(m.file, 0, leafCount))
 
-	// A wrong clock can be corrected, so only the other findings end the audit of this log for good.
+	// A wrong clock can be corrected. Every other finding permanently ends the audit of this log.
 	f := &Finding{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", misbehaviour, err)
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {
-		_ = m.fs.Remove(m.dir.File(suspicionFile)) // beside its evidence, it is ignored
+		_ = m.fs.Remove(m.dir.File(suspicionFile)) // a leftover is ignored once evidence exists
 	}
 	if f.Final {
 		m.failed = f

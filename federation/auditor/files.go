@@ -1,6 +1,6 @@
 package auditor
 
-// This file reads and writes the files leaves and audited. Every release of the auditor uses the same two.
+// This file reads and writes the files "leaves" and "audited", whose formats are the same in all releases.
 
 import (
 	"errors"
@@ -27,7 +27,7 @@ const (
 	auditedFormat = "size %d root %s\n" // the file's first line; the signed target checkpoint follows
 )
 
-// errBadLeaves says that stored leaves are missing, malformed, or not the ones that were validated.
+// errBadLeaves means that the stored leaves are missing or malformed, or differ from the leaves that were validated.
 var errBadLeaves = errors.New("its log entries differ from the audited ones")
 
 // logDirs returns the directories of all logs in a data directory.
@@ -57,7 +57,7 @@ func parseAudited(text string) (audited proof.Prefix, signed string, err error) 
 	return audited, signed, nil
 }
 
-// originOf returns the first line of a checkpoint.
+// originOf returns the origin (log name) of a checkpoint, which is its first line.
 func originOf(signed string) string {
 	origin, _, _ := strings.Cut(signed, "\n")
 	return origin
@@ -68,8 +68,8 @@ func section(file io.ReaderAt, from, to int64) io.Reader {
 	return io.NewSectionReader(file, from*merkle.LeafSize, (to-from)*merkle.LeafSize)
 }
 
-// readLeaves calls each with some thousands of the leaves from..to-1 at a time. Unless the system or each has failed, its
-// error is errBadLeaves.
+// readLeaves reads the leaves from..to-1, and passes them to the callback each in batches of a few thousand. It returns I/O
+// errors and the callback's errors unchanged. Any other error wraps errBadLeaves.
 func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error) error {
 	var eachErr error
 	err := audit.ReadLeaves(section(file, from, to), to-from, func(leaves []merkle.Leaf) error {
@@ -84,7 +84,7 @@ func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error
 	return fmt.Errorf("%w: %v", errBadLeaves, err)
 }
 
-// readTile returns the first leaves of a tile.
+// readTile returns the first width leaves of the tile with the given index.
 func readTile(file io.ReaderAt, index int64, width int) (tile []merkle.Leaf, _ error) {
 	first := index * tileWidth
 	err := readLeaves(file, first, first+int64(width), func(leaves []merkle.Leaf) error {
@@ -94,7 +94,7 @@ func readTile(file io.ReaderAt, index int64, width int) (tile []merkle.Leaf, _ e
 	return tile, err
 }
 
-// writeLeaves stores leaves from an index on. The caller syncs the file.
+// writeLeaves writes leaves to the file, starting at the given leaf index. The caller must sync the file.
 func writeLeaves(file io.WriterAt, index int64, leaves []merkle.Leaf) error {
 	raw := make([]byte, 0, len(leaves)*merkle.LeafSize)
 	for _, leaf := range leaves {
@@ -104,13 +104,13 @@ func writeLeaves(file io.WriterAt, index int64, leaves []merkle.Leaf) error {
 	return err
 }
 
-// hashOfTile returns the hash that level 1 has for a full tile of leaves.
+// hashOfTile returns the Merkle root of a full tile of leaves, which is the tile's entry in level 1.
 func hashOfTile(leaves []merkle.Leaf) merkle.Hash {
 	tree, _ := merkle.Log{}.Append(leaves...)
 	return tree.Root()
 }
 
-// hashIn returns the hash of the tile of leaves with this index, from the tile of level 1 that covers it.
+// hashIn returns the hash of the leaf tile with the given index. upper is the level-1 tile that covers that tile.
 func hashIn(upper []byte, index int64) merkle.Hash {
 	const hashSize = int64(len(merkle.Hash{}))
 	return merkle.Hash(upper[index%tileWidth*hashSize:])

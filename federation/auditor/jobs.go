@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// exclusively runs job under the Auditor's lock, and waits for it until ctx ends. Work on the auditor's own files can take much
-// longer than a request for a cosignature. So job runs in a goroutine, and gets a context that only Close ends.
+// exclusively runs job under the Auditor's lock, and waits until job returns or ctx ends. Rebuilding the local state can take
+// much longer than a cosignature request, so job runs in its own goroutine, with a context that only Close cancels.
 func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
 	select {
 	case a.lock <- struct{}{}:
@@ -52,16 +52,16 @@ func errBusy(p Progress) error {
 		p.Audited, p.Size)
 }
 
-// withState loads the state of m, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
-// and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of misbehaviour, and
-// returns it as a Finding.
+// withState loads the state of m and runs work. If work suspects a rule violation or finds the state damaged, withState rebuilds
+// the state and retries. If the newest stored leaves are damaged, it repairs them and retries. If the log has misbehaved, it
+// stores the evidence and returns a Finding.
 func (a *Auditor) withState(long context.Context, m *mirror, work func() error) error {
 	rebuilt := false
 	repaired := false
 	for {
 		err := m.load(long)
 		if errors.Is(err, registry.Invalid) {
-			_ = a.closeMirror(m.target.Origin) // the next audit reads the files again, which the operator may have fixed
+			_ = a.closeMirror(m.target.Origin) // the next audit rereads the files, which the operator may fix
 			return err
 		}
 		if err == nil {
@@ -118,7 +118,7 @@ func (a *Auditor) closeMirror(origin string) error {
 	return errors.Join(stateErr, fileErr)
 }
 
-// closeEndedLogs closes the logs that Audit refuses because a newer one is published.
+// closeEndedLogs closes the mirrors of logs that a newer timeline has replaced. Audit rejects their checkpoints.
 func (a *Auditor) closeEndedLogs() {
 	for origin, m := range a.mirrors {
 		if m.hasEnded() {
@@ -127,8 +127,8 @@ func (a *Auditor) closeEndedLogs() {
 	}
 }
 
-// hasEnded reports whether the registry has published a newer log, and nothing about this one is left to confirm.
+// hasEnded reports whether the registry has published a log with a higher timeline number, and this log has no pending suspicion.
 func (m *mirror) hasEnded() bool {
-	_, epoch := proof.SplitOrigin(m.target.Origin)
-	return epoch < m.status.epoch.Load() && m.suspicion == nil
+	_, timeline := proof.SplitOrigin(m.target.Origin)
+	return timeline < m.status.epoch.Load() && m.suspicion == nil
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// missRotation restarts the auditor with a trust file that has only the registry's next checkpoint key.
+// missRotation simulates a key rotation while the auditor was down: it restarts the auditor with a trust file that lists only the
+// registry's new checkpoint key.
 func (f *fixture) missRotation() {
 	f.LogKey = testkit.Key()
 	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
@@ -31,7 +32,8 @@ func (f *fixture) expectNoEvidence() {
 	}
 }
 
-// Once a checkpoint of the new key has confirmed the stored one, a fork is a finding again.
+// After a checkpoint signed with the new key has proved consistent with the stored checkpoint, forks are reported as findings
+// again.
 func TestAuditContinuesAfterMissedRotation(t *testing.T) {
 	t.Parallel()
 	for _, grown := range []int{0, 10} {
@@ -59,7 +61,8 @@ func TestAuditContinuesAfterMissedRotation(t *testing.T) {
 	}
 }
 
-// The stored checkpoint is ahead of the audited leaves, as after an interrupted audit. So only its signature protects its root.
+// The stored checkpoint is ahead of the audited leaves, as after an interrupted audit, so only its signature can reveal a corrupt
+// root hash.
 func TestDamagedCheckpointAccusesNobody(t *testing.T) {
 	t.Parallel()
 	for _, rotated := range []bool{false, true} {
@@ -84,7 +87,8 @@ func TestDamagedCheckpointAccusesNobody(t *testing.T) {
 	}
 }
 
-// Without the former key, the auditor cannot tell a fork from damage. It approves nothing, and with that key it has evidence.
+// Without the old key, the auditor cannot distinguish a fork from local damage, so it approves nothing and writes no evidence.
+// Once the old key is trusted again, it reports the fork.
 func TestForkDuringMissedRotationIsRefused(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -113,7 +117,8 @@ func (f *fixture) openWitness() (*witness.Witness, error) {
 	})
 }
 
-// The test follows the advice of the error that an auditor with a new key gives.
+// An auditor whose key has changed fails to start, and advises deleting its checkpoint files. After that is done, it must still
+// detect a fork.
 func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// ledger writes the leaves of a log, without any signed objects. Its map is a WholeMap, which shares no code with the auditor's.
+// ledger generates the leaves of a test log, without any signed objects. It computes map roots with merkle.WholeMap, which shares
+// no code with the auditor's map.
 type ledger struct {
 	random *rand.Rand
 	epoch  uint64
@@ -25,7 +26,7 @@ func (g *ledger) newKey() (k merkle.Key) {
 	return k
 }
 
-// add appends a leaf, whatever the rules say.
+// add appends a leaf without checking the rules.
 func (g *ledger) add(t merkle.Type, k merkle.Key, seq uint64) {
 	g.append(rogue.Must(merkle.NewLeaf(t, k, seq, g.now, g.newKey())))
 }
@@ -40,7 +41,7 @@ func (g *ledger) append(leaf merkle.Leaf) {
 
 func (g *ledger) seal() { g.append(rogue.Must(merkle.NewSeal(g.whole.Root(), g.epoch, g.now))) }
 
-// restored returns the ledger of the next epoch, which has only the first leaves.
+// restored returns a ledger for the next timeline that contains only the first size leaves.
 func (g *ledger) restored(size int) *ledger {
 	next := &ledger{random: g.random, epoch: g.epoch + 1, now: g.now}
 	for _, leaf := range g.leaves[:size] {
@@ -49,8 +50,9 @@ func (g *ledger) restored(size int) *ledger {
 	return next
 }
 
-// addPassports adds the entries of a country: each passport has a create, three acceptances and four changes, and a seal
-// follows every fourth entry. The changes go to random earlier passports. passports has their keys and numbers of operations.
+// addPassports appends a realistic mix of entries for n new passports. Each adds one create, three acceptances and four updates
+// of random passports, with a seal after every fourth entry. passports lists the existing passports, and the extended list is
+// returned.
 func (g *ledger) addPassports(n int, passports []passport) []passport {
 	for range n {
 		created := passport{key: g.newKey(), operations: 1}
@@ -111,7 +113,8 @@ func (g *ledger) addRandom(n int) {
 	}
 }
 
-// addAfter adds a leaf that may follow the last one of a subject, if there is any. The test country's recovery window is a second.
+// addAfter appends a leaf that may validly follow last, a subject's latest leaf, and reports whether there is such a leaf. The
+// test country's recovery window is one second.
 func (g *ledger) addAfter(last merkle.Leaf) bool {
 	k, next := last.Subject(), last.Seq()+1
 	final := g.now-last.Time() > 1000

@@ -1,7 +1,8 @@
 package auditor
 
-// This file opens a mirror, and brings its state up to the audited leaves. That replays a short tail after a start, and all
-// leaves if the state is missing or damaged. The state records how far it is, so a restart continues the work.
+// This file opens a mirror, and updates its state to cover all audited leaves. After a restart, that replays only the last few
+// leaves. If the state is missing or damaged, it replays all of them. The state records its position, so an interrupted replay
+// resumes after a restart.
 
 import (
 	"context"
@@ -23,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// openMirror reads the small files of a log. It does not open the state yet.
+// openMirror reads a log's audited and suspicion files, and opens its leaves file. It does not open the state database yet.
 func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	dir, err := witness.MakeDir(a.config.Data, origin)
 	if err != nil {
@@ -45,10 +46,11 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Without a former log, all leaves are fetched. Loss reports any other error.
+	// Look for the log from before a restore. If none is usable, all leaves are downloaded. Apart from OS errors, which are
+	// handled below, errors are left for Loss to report.
 	m.former, err = formerLog(a.config.Data, origin)
-	_, epoch := proof.SplitOrigin(origin)
-	needsRewind := epoch > 1 && m.audited.Size == 0
+	_, timeline := proof.SplitOrigin(origin)
+	needsRewind := timeline > 1 && m.audited.Size == 0
 	if needsRewind && m.former.size == 0 && isOfSystem(err) {
 		return nil, adviseOnFormer(errFormerFile(err), "that log's directory")
 	}
@@ -61,8 +63,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	return m, nil
 }
 
-// openStored reads a stored checkpoint of the log. It verifies the signature again if the trust file still has its key. A rotation
-// takes a key out of the trust file, and a restore takes out the whole log, even while a suspicion about it is open.
+// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. The key may
+// be missing: a key rotation removes it, and a restore removes the whole log, even while a suspicion about that log is pending.
 func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
@@ -77,7 +79,7 @@ func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint
 	return c, err
 }
 
-// lacksKeyOf reports whether a well-formed checkpoint names no key of a trusted log in its signatures.
+// lacksKeyOf reports whether signed is a well-formed note with no signature by any log key in trust.
 func lacksKeyOf(trust *proof.Trust, signed string) bool {
 	var verifiers []note.Verifier
 	for _, log := range trust.Logs() {
@@ -92,7 +94,7 @@ func lacksKeyOf(trust *proof.Trust, signed string) bool {
 	return unknown
 }
 
-// readAudited sets audited and target from auditedFile, if there is one.
+// readAudited sets m.audited and m.target from auditedFile, if that file exists.
 func (m *mirror) readAudited(trust *proof.Trust) error {
 	m.audited.Root = merkle.Log{}.Root()
 	text, err := os.ReadFile(m.dir.File(auditedFile))
@@ -121,7 +123,7 @@ func (m *mirror) readAudited(trust *proof.Trust) error {
 	return nil
 }
 
-// errOwnFiles returns the error for damage that a rebuild cannot fix. Its kind is Invalid.
+// errOwnFiles returns the error for damage to the auditor's own files that rebuilding the state cannot fix. Its kind is Invalid.
 func (m *mirror) errOwnFiles(why error) error {
 	remedy := "delete " + m.dir.File(auditedFile)
 	if _, err := os.Stat(m.dir.File(suspicionFile)); err == nil {
@@ -138,8 +140,8 @@ func (m *mirror) markDamaged(why error) {
 	m.loaded = false
 }
 
-// load makes the state cover the audited leaves, and settles a suspicion. If that is confirmed, the error is an
-// *audit.MisbehaviourError.
+// load updates the state to cover all audited leaves, and then confirms or dismisses any pending suspicion. If the suspicion is
+// confirmed, the error is an *audit.MisbehaviourError.
 func (m *mirror) load(ctx context.Context) error {
 	if m.loaded {
 		return nil
@@ -158,7 +160,7 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
+		_ = m.state.Discard() // may be built from the bad leaves; on failure, the next load finds it damaged
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
 			m.dir.File(leavesFile), err))
@@ -188,13 +190,14 @@ func (m *mirror) loadState(ctx context.Context) error {
 	from := m.state.Head().Size
 	err := m.replayTail(ctx)
 	if errors.Is(err, errBadLeaves) && from > 0 {
-		// Only a replay from the first leaf shows whether the leaves are wrong, or the state.
+		// Either the leaves or the state could be wrong. Only a replay from the first leaf can show which.
 		return fmt.Errorf("%w: it does not match the file of log entries", auditstore.ErrDamaged)
 	}
 	return err
 }
 
-// openState opens the state, and empties it if it must not be used.
+// openState opens the state. It starts with an empty one if the stored state is damaged, is ahead of the audited leaves, or was
+// not built to confirm the pending suspicion.
 func (m *mirror) openState() error {
 	if !m.stale {
 		if err := m.state.Open(); err != nil {
@@ -215,7 +218,7 @@ func (m *mirror) openState() error {
 	return m.state.Open()
 }
 
-// replayTail replays the leaves from the state's head to the last audited one, and hashes them against the audited root.
+// replayTail replays the audited leaves that the state lacks, and checks that the resulting root hash equals the audited root.
 func (m *mirror) replayTail(ctx context.Context) (err error) {
 	head := m.state.Head()
 	m.rules = audit.NewChecker(m.target.Origin, head.Position)
@@ -227,12 +230,12 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		if m.hasEnded() { // anybody can send an old checkpoint, and this work would hold up the new log
+		if m.hasEnded() { // replaying an ended log, which anyone can trigger, would delay the new log
 			return errEnded(m.target.Origin)
 		}
 		s, err := m.replay(leaves, false)
 		if _, broken := errors.AsType[violation](err); broken || errors.Is(err, audit.ErrUnknownType) {
-			return fmt.Errorf("%w: %v", errBadLeaves, err) // these leaves have passed before
+			return fmt.Errorf("%w: %v", errBadLeaves, err) // these leaves were valid when audited
 		}
 		if err != nil {
 			return err
@@ -248,7 +251,8 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	return err
 }
 
-// openLog returns the right edge of the Merkle tree of the first leaves. The state must cover them. The caller checks the root.
+// openLog returns the right edge of the Merkle tree over the first size leaves, which the state must cover. The caller verifies
+// the root hash.
 func (m *mirror) openLog(size int64) (merkle.Log, error) {
 	fullTiles := size / tileWidth
 	log, err := merkle.OpenLog(fullTiles*tileWidth, m.state)

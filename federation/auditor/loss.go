@@ -19,18 +19,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Loss says what a restored registry's log lacks of the log before it. A loss is no evidence of misbehaviour. The registry may
-// also have lost later entries, which the auditor never saw.
+// Loss describes the entries that a registry lost in a restore: those in its former log that are missing from the new one. A loss
+// is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
 type Loss struct {
-	Former string    // origin of the earlier log; empty if the auditor has none, and the loss is unknown
-	Until  wire.Time // of the last audited leaf of that log
+	Former string    // origin of the former log; empty if the auditor has no copy, so the loss is unknown
+	Until  wire.Time // time of the former log's last audited leaf
 
-	// Entries counts the lost leaves. It leaves out seals and versions of the root zone, which nobody has to sign again.
+	// Entries counts the lost entries by type. Seals and root zone versions are excluded, because nobody has to resubmit them.
 	Entries map[registry.EntryType]int64
 }
 
-// Loss compares the audited log origin with the latest earlier log of its country that the auditor has. It reads only the leaves
-// after their shared prefix, and holds up no audit.
+// Loss compares the audited log named origin with the same country's most recent earlier log in the data directory. It reads only
+// the leaves after their common prefix, and does not block audits.
 func (a *Auditor) Loss(ctx context.Context, origin string) (Loss, error) {
 	former, err := formerLog(a.config.Data, origin)
 	if err != nil || former.origin == "" {
@@ -44,7 +44,7 @@ func (a *Auditor) Loss(ctx context.Context, origin string) (Loss, error) {
 	return compareLogs(ctx, former, later)
 }
 
-// storedLog is what the auditedFile of a directory says.
+// storedLog describes a log in the data directory, as recorded in its auditedFile.
 type storedLog struct {
 	dir    witness.Dir
 	origin string
@@ -67,17 +67,18 @@ func readStoredLog(dir witness.Dir) (storedLog, error) {
 	return l, nil
 }
 
-// formerLog returns the country's log with the highest epoch below that of origin, or the zero value. Its host may differ,
-// because another operator may have taken the country over.
+// formerLog returns the stored log that precedes origin: the same country's log with the highest timeline number below origin's.
+// It returns the zero value if there is none. The two logs' hosts may differ, because another operator may have taken the country
+// over.
 //
-// It skips the directories that it cannot read, which may be those of other countries, and also returns their errors.
+// Unreadable directories, which may belong to other countries, are skipped. Their errors are returned in skipped.
 func formerLog(data, origin string) (former storedLog, skipped error) {
 	dirs, err := logDirs(data)
 	if err != nil {
 		return former, err
 	}
 
-	country, epoch := proof.SplitOrigin(origin)
+	country, timeline := proof.SplitOrigin(origin)
 	var highest uint64
 	for _, dir := range dirs {
 		l, err := readStoredLog(dir)
@@ -89,17 +90,17 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 			continue
 		}
 
-		itsCountry, itsEpoch := proof.SplitOrigin(l.origin)
-		if itsCountry == country && highest <= itsEpoch && itsEpoch < epoch {
+		itsCountry, itsTimeline := proof.SplitOrigin(l.origin)
+		if itsCountry == country && highest <= itsTimeline && itsTimeline < timeline {
 			former = l
-			highest = itsEpoch
+			highest = itsTimeline
 		}
 	}
 	return former, skipped
 }
 
-// compareLogs counts the leaves of former that later lacks. Positions do not count, because a restore that leaves out a write
-// keeps those after it.
+// compareLogs counts the leaves that are in former but not in later. It ignores their indexes, because a restore can omit one
+// write and keep the writes after it.
 func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	formerFile, err := os.Open(former.dir.File(leavesFile))
 	if err != nil {
@@ -138,18 +139,18 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	return loss, nil
 }
 
-// maxLeavesOfOneTime bounds a leafFinder's memory. Further leaves of the same millisecond count as lost.
+// maxLeavesPerMillisecond bounds a leafFinder's memory. Any further leaves with the same timestamp are counted as lost.
 const maxLeavesOfOneTime = 100_000
 
-// leafFinder looks for leaves in an audited log, whose times never go backwards.
+// leafFinder searches an audited log for leaves in a single pass. It relies on leaf times never decreasing.
 type leafFinder struct {
-	rest *bufio.Reader // the leaves after time
+	rest *bufio.Reader // the unread leaves, which are later than time
 
 	time   int64
-	leaves map[merkle.Leaf]bool // of that time
+	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals time
 }
 
-// has reports whether the log has a leaf. That must not be older than the leaf of the previous call.
+// has reports whether the log contains leaf. Successive calls must pass leaves in time order.
 func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 	if f.leaves == nil || leaf.Time() != f.time {
 		f.time = leaf.Time()
@@ -172,19 +173,19 @@ func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 		if next.Time() == f.time && len(f.leaves) < maxLeavesOfOneTime {
 			f.leaves[next] = true
 		}
-		_, _ = f.rest.Discard(merkle.LeafSize) // Peek has buffered them
+		_, _ = f.rest.Discard(merkle.LeafSize) // cannot fail after Peek
 	}
 }
 
-// intactPrefix returns an index, at most n, before which two audited logs have the same entries. It searches for their last shared
-// seal, whose root covers all earlier entries. Any other shared leaf proves nothing: a dishonest restore can replace one entry,
-// and keep those after it.
+// intactPrefix returns the length, at most n, of a prefix in which two audited logs have the same entries. It does a binary
+// search for their last common seal, whose map root covers all earlier entries. Any other common leaf proves nothing, because a
+// dishonest restore can replace one entry and keep the later ones.
 func intactPrefix(a, b io.ReaderAt, n int64) int64 {
 	return int64(sort.Search(int(n), func(i int) bool { return !agreeUpToSeal(a, b, int64(i), n) }))
 }
 
-// agreeUpToSeal reports whether two files have the same leaves from an index up to the next seal, which must come before end.
-// An unreadable leaf counts as different.
+// agreeUpToSeal reports whether a and b hold the same leaves from index from through the next seal. It returns false if there is
+// no seal before index end, or if a leaf is unreadable.
 func agreeUpToSeal(a, b io.ReaderAt, from, end int64) bool {
 	var rawA, rawB [merkle.LeafSize]byte
 	for index := from; index < end; index++ {

@@ -13,26 +13,26 @@ import (
 
 type counts = map[registry.EntryType]int64
 
-// restore continues the registry from a backup under a new log origin, and audits the new log.
+// restore restores the registry from a backup, under a new log origin, and audits the new log.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Helper()
 	f.continueFrom(backup)
 	f.expectAudit(f.Seal(), nil, "")
 }
 
-// continueFrom is restore without the audit.
+// continueFrom is like restore, but runs no audit.
 func (f *fixture) continueFrom(backup *rogue.Registry) {
-	epoch := f.Epoch + 1
+	timeline := f.Epoch + 1
 	f.Registry = backup.Fork()
-	f.Epoch = epoch
-	f.Origin = proof.Origin("heir.example", rogue.Country, epoch)
+	f.Epoch = timeline
+	f.Origin = proof.Origin("heir.example", rogue.Country, timeline)
 
 	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
 	f.restart()
 }
 
-// After a restore, Loss counts by type the entries that the former log had and the new one lacks. Seals do not count.
-// Fork copies the registry as it is, and so stands for a backup.
+// After a restore, Loss counts, by type, the entries that the former log had and the new log lacks. Seals are excluded. Fork
+// copies the registry, and so serves as a backup.
 func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -71,8 +71,8 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	}
 }
 
-// Loss needs the auditor's own copy of the former log. It names no former log if it never audited one, and fails if its
-// copy is incomplete.
+// Loss needs the auditor's own copy of the former log. Loss.Former is empty if the auditor never audited that log, and Loss fails
+// if the copy is truncated.
 func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -89,7 +89,8 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	}
 }
 
-// restoreReplacing continues in a new log that has a number of other passports in place of one entry, and all other entries.
+// restoreReplacing starts a new log that equals the current one, except that the entry at index is replaced by the given number
+// of new passports.
 func (h *history) restoreReplacing(index, others int) {
 	former := h.leaves
 	h.restoreTo(index)
@@ -107,8 +108,8 @@ func (h *history) restoreReplacing(index, others int) {
 	}
 }
 
-// A dishonest restore can make the two logs agree again after they have parted. Only their seals then show the difference.
-// An honest one leaves out a write that it cannot verify, and keeps the later ones at other positions.
+// After a dishonest restore, the two logs can diverge and then agree again, so that only their seals differ. An honest restore
+// omits a write that it cannot verify, which shifts the later entries.
 func TestLossCountsOnlyTheMissingEntry(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {

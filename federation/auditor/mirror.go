@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// stepLeaves is how many leaves are replayed and committed at a time. Their buckets take about 10 MB of memory.
+// stepLeaves is how many leaves are replayed and committed at a time. The state buckets that they touch need about 10 MB of
+// memory.
 const stepLeaves = 4096
 
 // mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
@@ -27,35 +28,36 @@ type mirror struct {
 	fs     vfs.FS
 	dir    witness.Dir
 	logger *slog.Logger
-	status *status // the Auditor's
+	status *status // shared with the Auditor
 
-	file      vfs.File         // the leaves; any after the audited ones are not validated yet
-	audited   proof.Prefix     // as in auditedFile
+	file      vfs.File         // the leaves file; it may extend beyond the audited leaves
+	audited   proof.Prefix     // size and root of the audited leaves, as stored in auditedFile
 	target    proof.Checkpoint // the largest checkpoint seen; audited is a prefix of it
 	former    storedLog        // the log before a restore; zero if there is none
 	suspicion *suspicion       // nil if there is none
 	failed    error            // once set, no more leaves are validated
 
-	// unverified says that target was read from a file, and that the trust file lacks its key. It may be damaged, so it accuses nobody.
+	// unverified is set if target was read from disk and its signature could not be verified, because the trust file lacks the
+	// key. Such a target may be corrupt, so it is never used as evidence against the registry.
 	unverified bool
 
-	// After load, these cover exactly the audited leaves.
+	// After load, state, log and rules cover exactly the audited leaves.
 	state  *auditstore.Store
 	log    merkle.Log // the right edge of the Merkle tree
 	rules  audit.Checker
 	loaded bool
 	stale  bool // load must discard the state
 
-	rewindFailed bool // the former log's state has proved useless
+	rewindFailed bool // rewinding the former log's state has failed; do not retry
 
 	activity  Activity
 	rechecked int64
 }
 
-// violation is the error of replay for a leaf that breaks a rule, if the state is right.
+// violation is the error that replay returns for a leaf that breaks a rule. It is a false alarm if the local state is damaged.
 type violation struct{ error }
 
-// step is the result of replaying some leaves. Nothing of it is stored until commit.
+// step is the result of replaying a chunk of leaves. It stays in memory until commit stores it.
 type step struct {
 	update *auditstore.Update
 	rules  audit.Checker
@@ -92,8 +94,9 @@ func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefi
 	return nil
 }
 
-// validate checks the next stored leaves against all rules, and records them as audited. They are part of p, a prefix of the
-// target. A first violation becomes a suspicion, and the same under a suspicion becomes an *audit.MisbehaviourError.
+// validate checks the next stored leaves against all rules, and records them as audited. The leaves lie within p, a prefix of the
+// target. The first violation raises a suspicion (errSuspected). A violation while a suspicion is pending confirms it, and is
+// returned as an *audit.MisbehaviourError.
 func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	s, err := m.replay(leaves, true)
 	if err == nil && s.log.Size() == m.target.Size {
@@ -123,7 +126,8 @@ func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	return nil
 }
 
-// replay applies leaves to a copy of the state. Without checkRoots it skips the roots in their seals, which take most of the time.
+// replay applies leaves to an uncommitted update of the state. If checkRoots is false, it does not verify the map roots in seals,
+// which is most of the work.
 func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
 	var subjects []merkle.Key
 	for _, leaf := range leaves {
@@ -158,7 +162,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 	}
 
 	s.log, s.pieces = m.log.Append(leaves...)
-	_, err = s.update.Root() // checks the rows on which the last leaves have passed
+	_, err = s.update.Root() // verifies the rows that were read since the last seal
 	return s, err
 }
 
@@ -172,7 +176,7 @@ func (m *mirror) setAudited(log merkle.Log) error {
 	return nil
 }
 
-// commit stores a step in the state.
+// commit writes the result of a replay to the state, and advances the mirror.
 func (m *mirror) commit(s step) error {
 	head := auditstore.Head{Position: s.rules.Position(), LogRoot: s.log.Root()}
 	if m.suspicion != nil {

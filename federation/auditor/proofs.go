@@ -1,6 +1,6 @@
 package auditor
 
-// This file proves things from the local copy of a log.
+// This file builds Merkle proofs from the local copy of a log.
 
 import (
 	"errors"
@@ -43,16 +43,16 @@ func (m *mirror) compareLocally(c proof.Checkpoint) error {
 	return err
 }
 
-// errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
-// is intact, and RecheckLeaves repairs the leaves.
+// errDamagedLeaves returns the error for stored leaves that fail to produce a valid proof. It does not end the audit, because the
+// state is intact and RecheckLeaves repairs the leaves.
 func (m *mirror) errDamagedLeaves(near int64) error {
 	return cause.FileDamaged.Errorf("the auditor's file %s is damaged near log entry %d: check the disk",
 		m.dir.File(leavesFile), near)
 }
 
-// finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends
-// each checkpoint. It records the time, the root hash of the registry's data, and the epoch, which rises whenever the
-// registry is restored from a backup.
+// finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the last leaf of each checkpoint. It
+// records the time, the root hash of the registry's map, and the timeline number, which rises whenever the registry is restored
+// from a backup.
 func (m *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	log, err := merkle.OpenLog(c.Size, m)
 	if err != nil {
@@ -67,15 +67,15 @@ func (m *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	}
 
 	err = readLeaves(m.file, c.Size-1, c.Size, func(last []merkle.Leaf) error {
-		root, epoch, isSeal := last[0].Seal()
-		otherEpoch := c.Epoch != 0 && epoch != c.Epoch
-		if !isSeal || otherEpoch {
+		root, timeline, isSeal := last[0].Seal()
+		otherTimeline := c.Epoch != 0 && timeline != c.Epoch
+		if !isSeal || otherTimeline {
 			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal "+
 				"(closing entry) that belongs to this log",
 				c.Origin, c.Size)
 		}
 		s.Log = c.SealProof(hashes)
-		s.Seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
+		s.Seal = proof.Seal{Root: proof.Bytes32(root), Epoch: timeline, Time: registry.Millis(last[0].Time())}
 		return nil
 	})
 	return s, err

@@ -30,9 +30,9 @@ import (
 
 var seeds = flag.Int("seeds", 6, "how many histories TestStoredAuditorAgreesWithReplay tries")
 
-// The auditor on disk and audit.Replay in memory get the same logs. The auditor also meets crashes, restores, a full disk and
-// altered rows. It must approve each honest checkpoint, whose seals have the roots of a WholeMap. Each history ends in
-// misbehaviour, which both must report in the same words.
+// The on-disk auditor and the in-memory audit.Replay process the same logs. The auditor also suffers crashes, restores, a full
+// disk and corrupt rows. It must approve every honest checkpoint, whose map roots come from an independent WholeMap. Each history
+// ends in misbehaviour, which both must report with the same message.
 func TestStoredAuditorAgreesWithReplay(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
@@ -74,7 +74,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 	return h
 }
 
-// reopen restarts the auditor in order.
+// reopen restarts the auditor cleanly, on the faulty disk.
 func (h *history) reopen() {
 	h.restart()
 	h.fs = errorfs.Wrap(vfs.Default, h.disk)
@@ -105,7 +105,7 @@ func (h *history) expectApproval() {
 	}
 }
 
-// misbehave breaks one rule. Most of these violations show only with what the auditor has stored about an old subject.
+// misbehave breaks one rule. Most of these violations can be detected only from the auditor's stored state of an old subject.
 func (h *history) misbehave(kind int) {
 	var old merkle.Leaf // the last leaf of some passport
 	first := slices.IndexFunc(h.leaves, func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypeCreate })
@@ -132,7 +132,7 @@ func (h *history) misbehave(kind int) {
 		h.add(merkle.TypeErase, k, 2)
 	case 5:
 		h.add(merkle.TypeCreate, h.newKey(), 0)
-		return // without a seal
+		return // the violation is the missing seal
 	}
 	h.seal()
 }
@@ -155,12 +155,13 @@ func (h *history) expectFinding() {
 	}
 }
 
-// crash runs an audit and a shutdown, and then continues with the files as they were before one of their writes.
+// crash simulates a crash. It runs an audit and a shutdown, and then restarts the auditor on a copy of its files taken just
+// before a random write.
 func (h *history) crash() {
 	data := h.config.Data
 	var images []string
 	h.disk.setBeforeWrite(func() {
-		if h.random.IntN(len(images)+1) == 0 { // so early and late writes both get their turn
+		if h.random.IntN(len(images)+1) == 0 { // sample both early and late writes
 			images = append(images, copyTree(data, h.TempDir()))
 		}
 	})
@@ -175,7 +176,7 @@ func (h *history) crash() {
 // fillDisk lets an audit run out of space after some writes. The auditor must recover without a restart.
 func (h *history) fillDisk() {
 	if h.random.IntN(2) == 0 {
-		h.reopen() // so that opening the state can meet the full disk too
+		h.reopen() // so that opening the state can also hit the full disk
 	}
 	h.disk.fillAfter(h.random.IntN(8))
 	err := h.audit()
@@ -187,7 +188,7 @@ func (h *history) fillDisk() {
 	testkit.Eventually(h, "the end of the disk error", func() bool { return !errors.Is(h.audit(), syscall.ENOSPC) })
 }
 
-// alterRow changes or deletes one row of the state. Half of the changes of a subject get a correct checksum.
+// alterRow corrupts or deletes one row of the state. Some corrupted subject rows get a valid checksum.
 func (h *history) alterRow() {
 	h.reopen()
 	editState(h.file(stateDir), func(db *pebble.DB, keys [][]byte) {
@@ -209,7 +210,7 @@ func (h *history) alterRow() {
 	})
 }
 
-// restore continues from a backup that has lost up to two thirds of the log.
+// restore restores the registry from a backup that lacks up to two thirds of the log.
 func (h *history) restore() { h.restoreTo(len(h.leaves) - h.random.IntN(2*len(h.leaves)/3)) }
 
 func (h *history) restoreTo(size int) {
@@ -227,7 +228,7 @@ func (h *history) restoreAndCrash() {
 	h.crash()
 }
 
-// faultyDisk is an errorfs.Injector.
+// faultyDisk is an errorfs.Injector that can call a hook before each write, and simulate a full disk.
 type faultyDisk struct {
 	mu          sync.Mutex
 	beforeWrite func() // no other write begins while it runs
@@ -277,7 +278,7 @@ func (d *faultyDisk) free() {
 	d.filling = false
 }
 
-// copyTree copies the files of a directory that is in use, and returns to. A file may vanish meanwhile.
+// copyTree copies the directory from to the directory to, and returns to. It tolerates files that vanish during the copy.
 func copyTree(from, to string) string {
 	_ = filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
 		target := filepath.Join(to, path[len(from):])
@@ -291,7 +292,7 @@ func copyTree(from, to string) string {
 	return to
 }
 
-// editState opens the closed state in dir, and passes edit its keys in order.
+// editState opens the state database in dir, which must not be in use, and calls edit with the database and its sorted keys.
 func editState(dir string, edit func(db *pebble.DB, keys [][]byte)) {
 	db := rogue.Must(pebble.Open(dir, &pebble.Options{DisableWAL: true, Logger: quietLogger{pebble.DefaultLogger}}))
 	it := rogue.Must(db.NewIter(nil))
@@ -306,7 +307,8 @@ func editState(dir string, edit func(db *pebble.DB, keys [][]byte)) {
 	mustSucceed(db.Close())
 }
 
-// alter changes the value of a row, without its last four bytes. With fixChecksum, the row looks as if a bug had written it.
+// alter applies change to a row's value, excluding the trailing checksum. With fixChecksum it recomputes the checksum, so the row
+// looks as if a bug had written it.
 func alter(db *pebble.DB, key []byte, fixChecksum bool, change func(value []byte)) {
 	stored, closer, err := db.Get(key)
 	mustSucceed(err)

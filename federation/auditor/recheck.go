@@ -1,7 +1,7 @@
 package auditor
 
-// This file finds and repairs damage in the file of leaves. An audit reads only its end, but a rebuild of the state and the
-// evidence of a broken rule need all of it.
+// This file finds and repairs damage in the leaves file. An audit reads only the end of that file, but rebuilding the state and
+// writing evidence of a rule violation need all of it.
 
 import (
 	"context"
@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	recheckTiles = 16             // in one call; at one call a second, a pass reads 350 million leaves a day
+	recheckTiles = 16             // tiles per call; at one call a second, 350 million leaves a day
 	recheckPause = 24 * time.Hour // between two passes
 
-	// flushEveryTiles bounds the part of a pass that a crash repeats, to about a quarter of an hour.
+	// flushEveryTiles is how often a pass's position is flushed to disk. A crash then repeats at most about 15 minutes of work.
 	flushEveryTiles = 1024 * recheckTiles
 )
 
 var errOtherLeaves = errors.New("they differ from the audited ones")
 
-// RecheckLeaves takes one short step of a pass over the stored leaves of the last audited log. It replaces damaged leaves by
-// those of the registry. Call it about once a second, after a successful audit. A pass continues after a restart.
+// RecheckLeaves verifies the next few tiles of the most recently audited log's leaves file, and replaces damaged leaves with the
+// registry's copy. Call it about once a second, after a successful audit. A pass over the file resumes after a restart.
 func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 	return a.exclusively(ctx, func(long context.Context) error {
 		m := a.mirrors[a.Progress().Origin]
@@ -46,7 +46,7 @@ func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
 		return nil
 	}
 
-	fullTiles := m.audited.Size / tileWidth // each start and each audit check the rest
+	fullTiles := m.audited.Size / tileWidth // checkTail covers the last, partial tile
 	end := min(pass.NextTile+recheckTiles, fullTiles)
 	for index := pass.NextTile; index < end; index++ {
 		if err := s.recheckTile(ctx, m, index); err != nil {
@@ -88,7 +88,7 @@ func (s source) recheckTile(ctx context.Context, m *mirror, index int64) error {
 	return m.replaceLeaves(index*tileWidth, leaves)
 }
 
-// replaceLeaves durably overwrites damaged leaves from an index on.
+// replaceLeaves overwrites damaged leaves, starting at index first, and syncs the file.
 func (m *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 	writeErr := writeLeaves(m.file, first, leaves)
 	syncErr := m.file.Sync()
@@ -101,7 +101,7 @@ func (m *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 	return nil
 }
 
-// tileHash returns the state's hash of a full tile of leaves.
+// tileHash returns the hash that the state has recorded for a full tile of leaves.
 func (m *mirror) tileHash(index int64) (merkle.Hash, error) {
 	upper, err := m.state.Tile(merkle.Tile{Level: 1, Index: index / tileWidth, Width: int(index%tileWidth) + 1})
 	if err != nil {
@@ -122,7 +122,7 @@ func (s source) fetchTile(ctx context.Context, m *mirror, index int64, want merk
 	return leaves, nil
 }
 
-// errNotReplaced is the error for a node that does not serve the leaves from an index on, which a repair needs.
+// errNotReplaced returns the error for a failed repair: the node did not serve correct leaves from index first onwards.
 func errNotReplaced(first int64, why error) error {
 	return errNotServed(fmt.Errorf("the log entries from %d on, whose stored copy is damaged: %w", first, why))
 }

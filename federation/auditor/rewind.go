@@ -1,9 +1,10 @@
 package auditor
 
-// This file starts the audit of a restored registry. Its new log begins with the leaves of its backup, which the auditor has
-// validated in the former log. So the auditor copies the former state, and takes the lost leaves out of it.
+// This file starts the audit of a restored registry. The registry's new log begins with the leaves in its backup, which the
+// auditor has already validated in the former log. So the auditor copies the former log's state and "rewinds" it, by undoing the
+// leaves that the restore lost.
 //
-// The copy is ahead of the audited leaves until the last step. If the work stops earlier, load discards it.
+// Until the last step, the copied state is ahead of the audited leaves, so load discards it if the rewind is interrupted.
 
 import (
 	"context"
@@ -20,13 +21,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// errNoRewind says that the former log's files are of no use. The new log is then audited from its first leaf.
+// errNoRewind means that the former log's state cannot be reused. The new log is then audited from its first leaf.
 var errNoRewind = errors.New("the former log's state cannot be used")
 
-// errFormerUnreadable says that the system has refused to read the former log's files, which may be intact.
+// errFormerUnreadable means that an OS error prevented reading the former log's files, which may be intact.
 var errFormerUnreadable = errors.New("cannot read the former log")
 
-// rewindFormer gives m, which has no audited leaves yet, the prefix that it shares with the former log.
+// rewindFormer initialises m, which has no audited leaves yet, with the leaves and state of the prefix that its log shares with
+// the former log.
 func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	if m.former.size < tileWidth || m.rewindFailed {
 		return nil
@@ -34,11 +36,11 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	m.setActivity(Replaying)
 	m.loaded = false
 
-	_ = a.closeMirror(m.former.origin) // releases its memory; after an error, opening it again fails
+	_ = a.closeMirror(m.former.origin) // frees memory; if closing fails, reopening fails too
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		m.rewindFailed = isUnusable(err) // unlike the copy, it is too costly to try again
+		m.rewindFailed = isUnusable(err) // a rewind, unlike the copy, is too costly to retry
 	}
 
 	if isUnusable(err) {
@@ -54,9 +56,9 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	return loadErr
 }
 
-// adviseOnFormer adds the ways out to an error, if the former log in dir is unreadable.
+// adviseOnFormer appends recovery advice to err if err means that the former log in dir is unreadable.
 func adviseOnFormer(err error, dir string) error {
-	if !errors.Is(err, errFormerUnreadable) || cause.Of(err) == cause.TooManyFiles { // that passes by itself
+	if !errors.Is(err, errFormerUnreadable) || cause.Of(err) == cause.TooManyFiles { // EMFILE is transient
 		return err
 	}
 	return fmt.Errorf("%w. The new log is not cosigned until you repair the access. If you cannot, stop the auditor, "+
@@ -65,13 +67,13 @@ func adviseOnFormer(err error, dir string) error {
 		err, dir)
 }
 
-// isUnusable reports whether a rewind has failed because of the former log's files.
+// isUnusable reports whether a rewind failed because the former log's files are damaged, missing or not worth reusing.
 func isUnusable(err error) bool {
 	return errors.Is(err, errNoRewind) || errors.Is(err, auditstore.ErrDamaged) || errors.Is(err, errBadLeaves)
 }
 
-// errFormerFile wraps the error of reading a file of the former log. If the system has caused it, the next audit tries again,
-// because the alternative takes days for a large log.
+// errFormerFile classifies an error from reading a file of the former log. After an OS error, the next audit retries the rewind,
+// because auditing a large log from its first leaf takes days. After any other error, the rewind is abandoned.
 func errFormerFile(err error) error {
 	if isOfSystem(err) {
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
@@ -79,22 +81,23 @@ func errFormerFile(err error) error {
 	return fmt.Errorf("%w: %v", errNoRewind, err)
 }
 
-// isOfSystem reports whether err is an error of the operating system that may end. A missing file does not return.
+// isTransientOSError reports whether err is an OS error that may go away on a retry. Only a missing file is taken to be
+// permanent.
 func isOfSystem(err error) bool {
 	_, ofSystem := errors.AsType[syscall.Errno](err)
 	return ofSystem && !errors.Is(err, fs.ErrNotExist)
 }
 
-// copyFormerState replaces the empty state of m by a copy of the former log's.
+// copyFormerState replaces the empty state of m with a copy of the former log's state.
 func (a *Auditor) copyFormerState(m *mirror) error {
 	dir := m.former.dir.File(stateDir)
 	if _, err := os.Stat(dir); err != nil {
 		return errFormerFile(err)
 	}
 	former := auditstore.New(a.fs, dir, a.config.Budget)
-	defer former.Close() // nothing is written to it
+	defer former.Close() // only read, so the error does not matter
 	switch err := former.Open(); {
-	case errors.Is(err, auditstore.ErrDamaged): // only this is final
+	case errors.Is(err, auditstore.ErrDamaged): // the only error that abandons the rewind
 		return err
 	case err != nil:
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
@@ -109,7 +112,7 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 	return m.state.Open()
 }
 
-// rewind turns the copy of the former state into that of the shared prefix, and records the prefix as audited.
+// rewind rolls the copied state back to the prefix that both logs share, and records that prefix as audited.
 func (s source) rewind(ctx context.Context, m *mirror) error {
 	formerLeaves, err := os.Open(m.former.dir.File(leavesFile))
 	if err != nil {
@@ -142,8 +145,8 @@ func (s source) rewind(ctx context.Context, m *mirror) error {
 	return m.setAudited(log)
 }
 
-// sharedPrefix finds by binary search how many full tiles of the state's log the target begins with. It leaves out the target's
-// last leaf, which has checks of its own.
+// sharedPrefix uses a binary search to find the longest prefix, in whole tiles, that the former log and the target share. The
+// prefix never includes the target's last leaf, which needs additional checks.
 func (s source) sharedPrefix(ctx context.Context, m *mirror) (shared proof.Prefix, _ error) {
 	theirHashes := s.node.Tiles(ctx, m.target)
 	low := int64(0)
@@ -170,7 +173,8 @@ func (s source) sharedPrefix(ctx context.Context, m *mirror) (shared proof.Prefi
 	return shared, nil
 }
 
-// copyLeaves copies the leaves of the shared prefix, and hashes them against its signed root. It fetches those that are damaged.
+// copyLeaves copies the leaves of the shared prefix from the former log's file, and verifies them against the prefix's root hash.
+// Damaged tiles are fetched from the node instead.
 func (s source) copyLeaves(ctx context.Context, m *mirror, from *os.File, shared proof.Prefix) (log merkle.Log, _ error) {
 	for index := range shared.Size / tileWidth {
 		want, err := m.tileHash(index)
@@ -203,12 +207,12 @@ func (s source) copyLeaves(ctx context.Context, m *mirror, from *os.File, shared
 	return log, m.file.Sync()
 }
 
-// hasTileHash reports whether appending one full tile of leaves has added this hash to level 1.
+// hasTileHash reports whether pieces, the result of appending one full tile of leaves, contains want as a level-1 hash.
 func hasTileHash(pieces []merkle.Piece, want merkle.Hash) bool {
 	return slices.ContainsFunc(pieces, func(p merkle.Piece) bool { return p.Level == 1 && merkle.Hash(p.Hashes) == want })
 }
 
-// publishCopied shows the copied leaves as the progress of the audit.
+// publishCopied reports the number of copied leaves as Progress.Audited.
 func (m *mirror) publishCopied(size int64) {
 	p := *m.status.progress.Load()
 	p.Audited = size

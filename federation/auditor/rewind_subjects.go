@@ -1,6 +1,6 @@
 package auditor
 
-// This file takes the leaves that a restore has lost out of a copy of the former state.
+// This file undoes the leaves that a restore has lost, in a copy of the former log's state.
 
 import (
 	"context"
@@ -16,13 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A subject that is computed anew takes about 200 bytes of memory. One pass takes a 32nd of all subjects, or minPassSubjects.
+// Recomputing a subject needs about 200 bytes of memory, so removeLost works in passes. Each pass handles 1/passShare of all
+// subjects, but at least minPassSubjects.
 const passShare = 32
 
 var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need several passes in a test
 
-// removeLost rewinds the state to the leaves of log. The subjects of the lost leaves are computed anew from the shared ones.
-// If they are many, that takes several passes over the leaves, each for a part of the subjects.
+// removeLost rewinds the state to log, the shared prefix. Each subject that a lost leaf has touched is recomputed from the shared
+// leaves. If there are many such subjects, they are partitioned, and each partition takes one pass over the leaves.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
@@ -49,7 +50,7 @@ func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 	return m.state.Commit(update, auditstore.Head{Position: at, LogRoot: log.Root()}, nil)
 }
 
-// subjectSet has the openings and notes of some subjects. It implements audit.Subjects for them.
+// subjectSet holds the Merkle openings and audit states of some subjects in memory. It implements audit.Subjects.
 type subjectSet map[merkle.Key]*subject
 
 type subject struct {
@@ -62,7 +63,8 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 	return &s.opening, &s.note
 }
 
-// lostSubjects returns the wanted subjects of the former leaves after shared, as they are before their first leaf.
+// lostSubjects returns the subjects of the lost leaves (the former log's leaves after shared) for which wanted is true. Each
+// subject is in its initial, empty state.
 func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Head, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}
 	log := shared
@@ -84,10 +86,10 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.He
 	return set, nil
 }
 
-// recompute replays the first leaves for the subjects in set, and returns the position after them.
+// recompute replays the first size leaves, applying only those whose subject is in set, and returns the resulting audit position.
 func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
 	country, _ := proof.SplitOrigin(m.target.Origin)
-	set[merkle.PolicyKey(string(country))] = new(subject) // the position lists its leaves
+	set[merkle.PolicyKey(string(country))] = new(subject) // audit.Position must list the policy's leaves
 
 	rules := audit.NewChecker(m.target.Origin, audit.Position{})
 	err := readLeaves(m.file, 0, size, func(leaves []merkle.Leaf) error {
@@ -105,7 +107,8 @@ func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (aud
 	return rules.Position(), err
 }
 
-// storeSubjects writes the subjects of set into the state, and leaves its head as it is. One without leaves is removed.
+// storeSubjects writes the subjects in set to the state, without changing the state's head. A subject that has no leaves left is
+// deleted.
 func (m *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })
 	for some := range slices.Chunk(keys, stepLeaves) {

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// After a restore the auditor rewinds its state, although the request that has started this ends, and closes the former log.
-// The lost entries include a change of an old passport, and new passports.
+// After a restore, the auditor finishes rewinding its state even if the request that triggered the rewind is cancelled. It also
+// closes the former log. The lost entries include a change to an old passport, and new passports.
 func TestRewindOutlivesItsRequest(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -56,8 +56,8 @@ func TestRewindOutlivesItsRequest(t *testing.T) {
 	}
 }
 
-// If a restore loses many subjects, the rewind takes a part of them at a time. It must not fall back to a full audit.
-// This test changes a variable, and so does not run in parallel.
+// If a restore affects many subjects, the rewind recomputes them in several passes. It must not fall back to a full audit. The
+// test changes minPassSubjects, so it cannot run in parallel.
 func TestRewindInSeveralPasses(t *testing.T) {
 	defer func(usual int64) { minPassSubjects = usual }(minPassSubjects)
 	minPassSubjects = 50
@@ -74,7 +74,7 @@ func TestRewindInSeveralPasses(t *testing.T) {
 	}
 }
 
-// A damaged leaf that both logs share is fetched from the registry, and the rewind goes on.
+// If a leaf in the shared prefix is damaged locally, the rewind fetches it from the registry and continues.
 func TestRewindReplacesDamagedSharedLeaf(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -98,7 +98,8 @@ func TestRewindReplacesDamagedSharedLeaf(t *testing.T) {
 	}
 }
 
-// Nobody can serve a lost leaf again. If one is damaged, the auditor cannot know which subjects to take out of its state.
+// The registry cannot serve the leaves that a restore has lost. If the local copy of such a leaf is damaged, the auditor cannot
+// know which subjects to rewind.
 func TestDamagedLostLeafLeadsToFullAudit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -129,7 +130,7 @@ func TestRewindOutlastsFullDisk(t *testing.T) {
 			h.seal()
 			h.restoreTo(2*tileWidth + 10)
 
-			// The new log's files are created first, while its leaves are not served.
+			// Make the auditor create the new log's files first, by serving the checkpoint but no tiles.
 			h.node.Answer(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == wire.PathCheckpoint {
 					h.Seal().With(h.leaves).ServeHTTP(w, r)
@@ -140,7 +141,7 @@ func TestRewindOutlastsFullDisk(t *testing.T) {
 			}
 
 			h.disk.fillAfter(writes)
-			for range 2 { // the second audit finds the stores that the first could not close
+			for range 2 { // the second audit runs into stores that the first left open
 				if err := h.audit(); err != nil && !strings.Contains(err.Error(), "space") {
 					t.Errorf("on a full disk: got %v, want an error that says so", err)
 				}
@@ -155,7 +156,7 @@ func TestRewindOutlastsFullDisk(t *testing.T) {
 	}
 }
 
-// An error of the system may end, so the rewind waits for that. A missing file does not return.
+// An OS error may be transient, so the rewind is retried. A missing file is permanent, so the auditor falls back to a full audit.
 func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{leavesFile, stateDir, auditedFile} {
@@ -170,7 +171,7 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 			f.continueFrom(backup)
 
 			mustSucceed(os.Rename(path, path+".away"))
-			mustSucceed(os.Symlink(path, path)) // a loop, which even root cannot open
+			mustSucceed(os.Symlink(path, path)) // even root cannot open a symlink loop
 			f.expectAudit(f.Seal(), syscall.ELOOP, path)
 			f.expectAudit(f.Seal(), syscall.ELOOP, "stop the auditor, and move")
 
@@ -195,7 +196,7 @@ func TestPassingErrorAdvisesNoMoveOfFormerLog(t *testing.T) {
 	}
 }
 
-// A zone's auditor has the logs of all countries in one directory.
+// An auditor of the whole zone keeps all countries' logs in one data directory.
 func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

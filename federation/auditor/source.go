@@ -20,8 +20,8 @@ import (
 // auditor's mirror, which validates them. The nodes are not trusted: every batch of leaves must match a
 // checkpoint, the size and root hash that the registry has signed. The mirror's target is the largest such checkpoint.
 
-// catchUp brings the local copy m up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
-// A rewind after a restore runs under long, and all else under ctx.
+// catchUp extends the local copy m to the checkpoint c. It tries the registry's nodes in turn, until one serves the log. The
+// context long applies to the rewind after a restore, and ctx to all other work.
 func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoint) error {
 	return a.fromAnyNode(ctx, func(s source) error {
 		if err := s.adopt(ctx, m, c); err != nil {
@@ -36,7 +36,7 @@ func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoi
 	})
 }
 
-// fromAnyNode calls try for each node, until its error is of another kind than Unavailable.
+// fromAnyNode calls try with one node after another, and stops at the first result that is not an Unavailable error.
 func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err error) {
 	nodes := a.registry.Load().nodes
 	for range nodes {
@@ -89,7 +89,7 @@ func (s source) compare(ctx context.Context, m *mirror, c proof.Checkpoint) erro
 	return nil
 }
 
-// extend fetches and validates the leaves that m lacks of its target.
+// extend fetches and validates the leaves between the end of m's local copy and its target.
 func (s source) extend(ctx context.Context, m *mirror) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -107,7 +107,7 @@ func (s source) extend(ctx context.Context, m *mirror) error {
 		policies := s.policies(ctx, m, b.leaves)
 		if err := m.extend(ctx, b.leaves, b.end, policies); err != nil {
 			cancel()
-			_ = downloading.Wait() // the next batch no longer matters
+			_ = downloading.Wait() // the prefetched batch is not needed
 			return err
 		}
 	}
@@ -118,8 +118,8 @@ func (s source) extend(ctx context.Context, m *mirror) error {
 	return nil
 }
 
-// errNotServed wraps the error for a missing or wrong answer of a node. Such an answer is not signed, so it is no evidence
-// against the registry, and its kind is Unavailable. An *audit.MisbehaviourError is returned unchanged.
+// errNotServed wraps the error for a node's missing or incorrect response. Such a response is not signed, so it is not evidence
+// against the registry, and the error's kind is Unavailable. An *audit.MisbehaviourError is returned unchanged.
 func errNotServed(err error) error {
 	if _, misbehaved := errors.AsType[*audit.MisbehaviourError](err); misbehaved {
 		return err

@@ -31,7 +31,7 @@ func (f *fixture) damageLeaf(index int) {
 	mustSucceed(os.WriteFile(f.file(leavesFile), leaves, 0o600))
 }
 
-// captureLog restarts the auditor with a log that the test can read after each call.
+// captureLog restarts the auditor with a logger that writes to the returned buffer.
 func (f *fixture) captureLog() *bytes.Buffer {
 	var log bytes.Buffer
 	f.config.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -39,7 +39,8 @@ func (f *fixture) captureLog() *bytes.Buffer {
 	return &log
 }
 
-// Where the sequence number of a subject's next operation ends in its row: after the opening and the time of its last change.
+// lastByteOfSeq is the offset, in a subject's row, of the last byte of the next sequence number. That 4-byte number follows the
+// opening (41 bytes) and the time of the last change (8 bytes).
 const lastByteOfSeq = 41 + 8 + 3
 
 func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
@@ -48,8 +49,8 @@ func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
 	editState(f.file(stateDir), func(db *pebble.DB, _ [][]byte) { alter(db, append([]byte{'s'}, alice[:]...), fixChecksum, change) })
 }
 
-// A start that replayed all leaves would meet the damaged one. The state may be behind, as after a crash or after an earlier
-// release has run.
+// An early leaf is damaged, so a full replay at startup would fail. The state is behind the audited leaves, as after a crash or
+// after running an earlier release.
 func TestStartReplaysOnlyTheTail(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -70,7 +71,8 @@ func TestStartReplaysOnlyTheTail(t *testing.T) {
 	f.expectAudit(f.Seal(), nil, "")
 }
 
-// Earlier releases have no state. The auditor builds it from its own leaves, and checks them against the signed root.
+// Earlier releases wrote no state database. The auditor builds it from its stored leaves, and checks them against the signed
+// root.
 func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -93,7 +95,8 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 	f.expectAudit(withoutTiles, registry.Invalid, "damaged")
 }
 
-// Deleting the file of audited entries is the documented way to start again. The state is then ahead, but not damaged.
+// Deleting auditedFile is the documented way to restart an audit. The state is then ahead of the audit, which must not be
+// reported as damage.
 func TestStateAheadOfAuditIsDiscarded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -130,7 +133,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 	}
 }
 
-// No hash covers a sequence number in the state. If it is wrong, an honest update seems to break a rule.
+// No Merkle hash covers the sequence numbers in the state. If a stored number is wrong, an honest update seems to break a rule.
 func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -148,7 +151,7 @@ func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
 	}
 }
 
-// With the altered row, a gap in the sequence numbers would pass.
+// If the auditor trusted the corrupt row, it would miss the gap in the sequence numbers.
 func TestAlteredRowHidesNoViolation(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -159,7 +162,7 @@ func TestAlteredRowHidesNoViolation(t *testing.T) {
 	f.expectAudit(f.Seal(), registry.Unverifiable, "sequence number 2: expected 1")
 }
 
-// suspect lets the registry break a rule, and leaves the files as a crash would just after the auditor has stored its suspicion.
+// suspect makes the registry break a rule, and restarts the auditor as if it had crashed just after storing its suspicion.
 func (f *fixture) suspect() {
 	f.Grow(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
@@ -179,7 +182,7 @@ func (f *fixture) suspect() {
 	f.restart()
 }
 
-// A registry cannot escape a finding while the auditor restarts: not by going silent, and not by starting a new log.
+// A registry cannot escape a finding by going offline or by starting a new log while the auditor restarts.
 func TestSuspicionIsConfirmedAfterRestart(t *testing.T) {
 	t.Parallel()
 	for _, newLog := range []bool{false, true} {
@@ -200,7 +203,7 @@ func TestSuspicionIsConfirmedAfterRestart(t *testing.T) {
 	}
 }
 
-// Damage in the leaves, before or among the suspected ones, is the auditor's own.
+// Damage to the stored leaves, before or among the suspect ones, is reported as a local fault and produces no evidence.
 func TestDamagedLeavesConfirmNoSuspicion(t *testing.T) {
 	t.Parallel()
 	for _, damaged := range []int{100, tileWidth + 7} {

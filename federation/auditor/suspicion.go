@@ -1,7 +1,8 @@
 package auditor
 
-// This file keeps a damaged state from accusing an honest registry. A leaf that seems to break a rule is only a suspicion. The
-// auditor stores it at once, rebuilds the state from the leaves, and makes a finding only if the rule breaks again.
+// This file prevents a damaged local state from causing a false accusation. A leaf that seems to break a rule at first raises
+// only a suspicion. The auditor stores the suspicion, rebuilds its state from the leaves, and reports a Finding only if the
+// violation recurs.
 
 import (
 	"bytes"
@@ -21,20 +22,23 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// errSuspected says that the mirror has a new suspicion, which its load must settle.
+// errSuspected means that the mirror has a new suspicion, which the next mirror.load confirms or dismisses.
 var errSuspected = errors.New("the log seems to break a rule")
 
-// suspicion is the evidence of a broken rule, before it is confirmed. suspicionFile has its first line, without the leaves.
+// suspicion is the evidence of a rule violation that is not confirmed yet. suspicionFile stores it in the format of an evidence
+// file, but without the leaves.
 type suspicion struct {
 	evidence   audit.Evidence
-	checkpoint proof.Checkpoint // the one in evidence
+	checkpoint proof.Checkpoint // parsed from evidence.Checkpoints[0]
 	saved      bool
 }
 
-// id marks the state that is built to confirm s.
+// id returns the value of auditstore.Head.Purpose for a state that is being rebuilt to confirm s.
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
-// accuse handles a violation within p, a prefix of the target. rules is the checker that has found it.
+// accuse raises a suspicion for a violation within p, a prefix of the target, and returns errSuspected. If a suspicion is already
+// pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. rules is the checker that found the
+// violation.
 func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if m.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}
@@ -49,7 +53,8 @@ func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) e
 	return errSuspected
 }
 
-// saveSuspicion writes suspicionFile. Without it, a restart would forget a checkpoint that the registry may never show again.
+// saveSuspicion writes suspicionFile. Otherwise a restart would lose the suspect checkpoint, which the registry may never serve
+// again.
 func (m *mirror) saveSuspicion() error {
 	if m.suspicion.saved {
 		return nil
@@ -59,7 +64,7 @@ func (m *mirror) saveSuspicion() error {
 	return err
 }
 
-// readSuspicion sets the suspicion from its file, if there is one.
+// readSuspicion loads m.suspicion from suspicionFile, if that file exists.
 func (m *mirror) readSuspicion(trust *proof.Trust) error {
 	e, err := readSuspicionFile(m.dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -94,7 +99,7 @@ func readSuspicionFile(dir witness.Dir) (e audit.Evidence, _ error) {
 	return e, nil
 }
 
-// confirm validates the suspected leaves on a state that was built for this purpose. If they pass, it drops the suspicion.
+// confirm validates the suspect leaves again, on a freshly rebuilt state. If they pass, it dismisses the suspicion.
 func (m *mirror) confirm(ctx context.Context) error {
 	p := m.suspicion.evidence.Prefix
 	from := min(m.audited.Size, p.Size)
@@ -125,7 +130,7 @@ func (m *mirror) confirm(ctx context.Context) error {
 	return nil
 }
 
-// checkLeaves hashes the stored leaves from an index on, up to the end of p, and compares the root.
+// checkLeaves checks that the stored leaves from index from to the end of p hash to p.Root. Otherwise it returns errBadLeaves.
 func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	log, err := m.openLog(from)
 	if err != nil {
@@ -142,8 +147,8 @@ func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	return err
 }
 
-// settleSuspicions confirms or drops the suspicions about the registry's logs, also about those that have ended. A registry must
-// not escape a finding by going silent, or by starting a new log.
+// settleSuspicions confirms or dismisses all pending suspicions about the registry's logs, including logs that have ended. A
+// registry must not escape a finding by going offline, or by starting a new log.
 func (a *Auditor) settleSuspicions(long context.Context) error {
 	origins, err := a.suspectedLogs()
 	if err != nil {
@@ -175,7 +180,7 @@ func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 	for _, dir := range dirs {
 		e, err := readSuspicionFile(dir)
 		if err != nil {
-			continue // an audit of that log reports a damaged file
+			continue // a damaged file is reported when that log is audited
 		}
 		_, confirmed := dir.Evidence(audit.Rule)
 		_, forked := dir.Evidence(audit.Fork)
@@ -187,7 +192,8 @@ func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 	return origins, err
 }
 
-// auditsCountryOf reports whether a log belongs to this Auditor. Those of other countries may share its data directory.
+// auditsCountryOf reports whether the log named origin belongs to this Auditor's country. Auditors of other countries may share
+// the data directory.
 func (a *Auditor) auditsCountryOf(origin string) bool {
 	country, _ := proof.SplitOrigin(origin)
 	return slices.ContainsFunc(a.registry.Load().trust.Logs(), func(log proof.Log) bool { return log.Country == country })

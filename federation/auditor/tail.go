@@ -1,7 +1,8 @@
 package auditor
 
-// This file checks the newest leaves before they are used, and repairs them. The state has no hashes of them. Without the
-// registry's copy, damage there would look like a wrong state, and a rebuild takes days for a large log.
+// This file checks and repairs the newest stored leaves (the tail) before they are used. The state holds no tile hashes for them.
+// Without a comparison with the registry's copy, damage in the tail would look like a damaged state, and rebuilding the state
+// takes days for a large log.
 
 import (
 	"context"
@@ -13,15 +14,17 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// maxTailLeaves is more than a crash takes from the state. One that is further behind is still being rebuilt.
+// maxTailLeaves exceeds the number of leaves that the state can lose in a crash. A state that is further behind is still being
+// rebuilt.
 const maxTailLeaves = 4 * batchLeaves
 
-// errBadTail says that the newest leaves and the state together do not give the audited root. Either may be damaged.
+// errBadTail means that the newest leaves, combined with the state's hashes, do not produce the audited root. Either may be
+// damaged.
 var errBadTail = cause.FileDamaged.Attach(
 	errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 
-// tail returns the first index of the state's last tile, and the prefix at which the tail ends. That includes the audited leaves
-// that the state lacks, unless they are too many to read at each start.
+// tail returns the range of leaves that checkTail verifies. It starts at the state's last tile. It ends at the last audited leaf,
+// or at the state's head if the state is more than maxTailLeaves behind, which is too much to read at each startup.
 func (m *mirror) tail() (first int64, end proof.Prefix) {
 	head := m.state.Head()
 	first = (head.Size - 1) / tileWidth * tileWidth
@@ -31,8 +34,8 @@ func (m *mirror) tail() (first int64, end proof.Prefix) {
 	return first, m.audited
 }
 
-// checkTail returns errBadTail if the tail needs a repair. An empty state has nothing to lose, and a suspicion must be settled
-// without the registry.
+// checkTail returns errBadTail if the newest leaves need repair. It skips the check if the state is empty, because a rebuild then
+// costs nothing, and while a suspicion is pending, because that must be confirmed without the registry's help.
 func (m *mirror) checkTail() error {
 	if m.state.Head().Size == 0 || m.suspicion != nil {
 		return nil
@@ -45,8 +48,8 @@ func (m *mirror) checkTail() error {
 	return err
 }
 
-// repairTail replaces the tail by the node's leaves, if those give its root. If the state is at fault instead, the error is
-// auditstore.ErrDamaged.
+// repairTail replaces the newest stored leaves with the node's copy, if that copy produces the expected root. If the state turns
+// out to be damaged instead, the error is auditstore.ErrDamaged.
 func (s source) repairTail(ctx context.Context, m *mirror) error {
 	first, end := m.tail()
 	before, err := m.openLog(first)

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// expectRepair audits v, and requires that the auditor has replaced its damaged leaves, and has kept its state.
+// expectRepair audits v, and checks that the auditor has repaired its leaves file without rebuilding its state.
 func (f *fixture) expectRepair(v rogue.View, log *bytes.Buffer, intact []byte) {
 	f.Helper()
 	f.expectAudit(v, nil, "")
@@ -57,7 +57,7 @@ func TestDamagedNewestLeafIsFetchedAgain(t *testing.T) {
 	}
 }
 
-// After a crash, the state is behind the audited leaves. Replaying a damaged one would spoil it.
+// After a crash, the state is behind the audited leaves. Replaying a damaged leaf would corrupt the state.
 func TestDamagedLeafIsRepairedBeforeItIsReplayed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -100,7 +100,8 @@ func TestRepairOfNewestLeavesWaitsForHonestNode(t *testing.T) {
 	f.expectRepair(v, log, intact)
 }
 
-// The state of another history has intact rows. The registry's hashes show that it is wrong, and that the leaves are not.
+// The state is replaced by that of another registry, so its checksums are valid. The registry's proofs show that the state is
+// wrong, rather than the leaves.
 func TestForeignStateIsRebuilt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// specVersion is the version of TUF that the board's files name. Each member's program builds these files from the proposal, so
-// all releases must write the same value, whatever go-tuf's default is. Otherwise their signatures would not fit together.
+// specVersion is the TUF spec_version in the board's files. Each member's program builds these files from the proposal, so all
+// releases must write the same value, whatever go-tuf's default is. Otherwise the members would sign different bytes.
 const specVersion = "1.0.31"
 
 // Board says who may sign the root zone, the list of all countries' registries. The zone is a repository of The Update
@@ -34,7 +34,7 @@ const namesField = "x-dcann-members"
 
 const maxMembers = 32
 
-// Of returns the board of a zone. The caller may modify it.
+// FromZone returns the board that a zone's root file defines. The caller may modify the result.
 func Of(z *federation.Zone) *Board {
 	root := z.Root.Signed
 	key := func(id string) jws.Multikey {
@@ -94,7 +94,7 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
 	root.Signed.SpecVersion = specVersion
 
-	// add gives a key these roles, and returns its key id.
+	// add assigns a key to the given roles, sets their threshold, and returns the key's TUF ID.
 	add := func(multikey jws.Multikey, threshold int, roles ...string) string {
 		_, key, id := tufKey(multikey)
 		for _, role := range roles {
@@ -134,7 +134,7 @@ func canonical[T metadata.Roles](m *metadata.Metadata[T]) []byte {
 	return text
 }
 
-// addSignature adds a signature to m if it is valid, and reports whether it is.
+// addSignature appends signature to m if it verifies under key, and reports whether it did.
 func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, signature []byte) bool {
 	public, _, id := tufKey(key)
 	good := public != nil && ed25519.Verify(public, canonical(m), signature)

@@ -29,7 +29,7 @@ func TestBoardCheck(t *testing.T) {
 	for name, test := range map[string]struct {
 		board       *Board
 		testNetwork bool
-		want        string // in the error
+		want        string // substring of the expected error
 	}{
 		"a majority":               {board: boardOf(2, "a b c")},
 		"half":                     {board: boardOf(2, "a b c d"), want: "threshold"},
@@ -78,7 +78,7 @@ func TestMissingSignatures(t *testing.T) {
 	for name, test := range map[string]struct {
 		board   *Board
 		signers string
-		edited  bool // after the signing
+		edited  bool // edit the proposal after signing it
 		want    string
 	}{
 		"enough":             {signers: "a c"},
@@ -109,7 +109,7 @@ func TestSignRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
 		signer           string
 		version          int64
-		proposed, signed time.Duration // after the zone was published
+		proposed, signed time.Duration // clock offsets from the zone's publication
 		want             registry.Kind
 	}{
 		"the online key":       {signer: "online", version: 2, want: registry.Forbidden},

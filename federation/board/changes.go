@@ -52,7 +52,7 @@ func (p *Proposal) header(base *federation.Zone) []string {
 		return lines
 	}
 
-	// Show when base was last confirmed as current, so that a member notices an outdated copy.
+	// Show when the keeper last signed base, so that a member notices an outdated copy.
 	confirmed := base.Timestamp().Expires.Add(-federation.TimestampValidity)
 	return append(lines, fmt.Sprintf("compared with the zone of %s, root version %d",
 		confirmed.Format(time.RFC3339), base.Version.Root.Version))

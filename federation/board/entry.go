@@ -12,31 +12,35 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges the entry that an operator sends into the one that the zone has published. The operator's commands cannot see
-// the zone, so an entry knows only a part of it, and may have waited for the board while other decisions were published.
+// This file merges an Entry from a country's operator into the country's published entry in the zone. The operator's commands
+// cannot read the zone, so an Entry is incomplete. It may also be outdated, if the board published other changes while it was
+// waiting.
 
-// Entry is what a country's operator asks the board to change. A member that it omits keeps its published value. Its keys are
-// added to the published ones, and a key ends only if Drop names it, or if a new log or a key in Allowed replaces it.
+// Entry is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps its
+// published value. The keys in an Entry are added to the published keys. A published key is retired only if DropKeys lists it, or
+// if a new log or a key in PolicyLogKeys replaces it.
 type Entry struct {
 	federation.Country
 
-	// Created is zero in an entry that was written by hand, or by a release before 0.20.0. Such an entry lists all keys that
-	// it wants.
+	// Created is when the entry was generated. It is zero if the entry was written by hand, or by a release before 0.20.0. Such
+	// an entry must list every key that the country should keep.
 	Created time.Time `json:"created,omitzero"`
 
-	Drop         []string `json:"dropKeys,omitempty"` // accreditation keys, and the keys of logs
+	Drop         []string `json:"dropKeys,omitempty"` // accreditation keys and log keys to retire
 	DropCosigner bool     `json:"dropCosigner,omitzero"`
 	AllWitnesses bool     `json:"witnessedByAll,omitzero"` // clears WitnessedBy
 
-	// Allowed has the checkpoint keys of the country's verified policy. Older keys of their logs end.
+	// PolicyLogKeys lists the checkpoint keys in the country's verified policy. Older keys of the same logs are retired.
 	Allowed []string `json:"policyLogKeys,omitempty"`
 
-	// Claimed has the accreditation keys that the nodes state, if no signed policy confirms them. It changes nothing in the zone.
+	// UnverifiedKeys lists the accreditation keys that the nodes report, and is set only if no signed policy confirms them. It is
+	// used only for warnings, and never changes the zone.
 	Claimed []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
-// Merge returns the country as the entry leaves it, for SetCountry, and notes for the board. versions are those of Versions. The
-// error's kind is Invalid: the entry would revive what has ended, or undo a later decision.
+// Merge applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
+// versions is the result of ReadVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or
+// undo a later decision of the board.
 func (e Entry) Merge(versions []Version) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
@@ -67,7 +71,8 @@ func (e Entry) Merge(versions []Version) (merged federation.Country, notes []str
 	return merged, e.notes(merged, kept), nil
 }
 
-// Overwrite returns the entry as it replaces the published country, which may be nil. It inherits only what no country can lack.
+// Overwrite returns the country that results if the entry replaces published, instead of being merged into it. Only the required
+// fields Operator, Contact and Accreditation are inherited if the entry omits them. published may be nil.
 func (e Entry) Overwrite(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
@@ -82,7 +87,8 @@ func (e Entry) Overwrite(published *federation.Country) federation.Country {
 	return c
 }
 
-// takesOver reports whether the entry hands the country to a successor that the zone does not have for that log.
+// takesOver reports whether the entry hands the country to a new operator: one of its logs names a Successor that the published
+// zone does not list for that log.
 func (e Entry) takesOver(published *federation.Country) bool {
 	return slices.ContainsFunc(e.Logs, func(l federation.Log) bool {
 		isPublished := func(old federation.Log) bool { return old.Key == l.Key && old.Successor == l.Successor }
@@ -90,7 +96,7 @@ func (e Entry) takesOver(published *federation.Country) bool {
 	})
 }
 
-// checkLogs refuses an entry with a key that has ended, or with a log from before the published one.
+// checkLogs rejects an entry that lists a retired log key, or whose log is on an older timeline than the published log.
 func (e Entry) checkLogs(published *federation.Country) error {
 	for _, l := range e.Logs {
 		hasEnded := slices.ContainsFunc(published.Logs, func(old federation.Log) bool { return old.Key == l.Key && old.Ended })
@@ -108,16 +114,16 @@ func (e Entry) checkLogs(published *federation.Country) error {
 	return nil
 }
 
-// lastEpoch returns the highest epoch among the logs that a country signs.
+// lastTimeline returns the highest timeline number among a country's current logs.
 func lastEpoch(c *federation.Country) (last uint64) {
 	for _, origin := range currentOrigins(c) {
-		_, epoch := proof.SplitOrigin(origin)
-		last = max(last, epoch)
+		_, timeline := proof.SplitOrigin(origin)
+		last = max(last, timeline)
 	}
 	return last
 }
 
-// mergeMembers merges all but the lists of keys.
+// mergeFields merges all of the entry's fields into published, except the log keys and accreditation keys.
 func (e Entry) mergeMembers(published *federation.Country) federation.Country {
 	merged := *published
 	merged.Operator = cmp.Or(e.Operator, published.Operator)
@@ -134,7 +140,8 @@ func (e Entry) mergeMembers(published *federation.Country) federation.Country {
 	return merged
 }
 
-// mergeLogs returns the entry's logs, and the other published keys of those logs. SetCountry ends the rest.
+// mergeLogs returns the entry's log keys, plus the published keys of the same logs that are neither superseded nor dropped.
+// SetCountry marks all other published keys as ended.
 func (e Entry) mergeLogs(versions []Version) []federation.Log {
 	logs := slices.Clone(e.Logs)
 	origins := currentOrigins(&e.Country)
@@ -148,8 +155,10 @@ func (e Entry) mergeLogs(versions []Version) []federation.Log {
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.Drop, l.Key) })
 }
 
-// supersedes reports whether the zone had old before any of the keys that the policy allows for its log. A policy without
-// checkpoint keys allows all, so Drop may lack such a key. A key that came later awaits its turn in a rotation.
+// supersedes reports whether the published log key old should be retired in favour of PolicyLogKeys. That is so if the policy
+// does not list old, and the zone listed old before any of the policy's keys for the same log. DropKeys can miss such a key,
+// because an earlier policy without checkpoint keys allowed all keys. A key that the zone gained later is kept, because it is the
+// next key of a rotation.
 func (e Entry) supersedes(old federation.Log, versions []Version) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.Allowed, old.Key) || !slices.ContainsFunc(e.Allowed, ofSameLog) {
@@ -174,7 +183,8 @@ func (e Entry) mergeAccreditation(published *federation.Country) []jws.Multikey 
 	return slices.DeleteFunc(keys, func(key jws.Multikey) bool { return slices.Contains(e.Drop, string(key)) })
 }
 
-// checkRevivedKeys refuses an accreditation key that an earlier version of the zone had, and the newest lacks.
+// checkRevivedKeys rejects an entry with an accreditation key that the board has removed, that is, a key which only earlier
+// versions of the zone list.
 func (e Entry) checkRevivedKeys(versions []Version) error {
 	published := versions[0].Countries.Find(e.Code)
 	for _, key := range e.Accreditation {
@@ -190,7 +200,7 @@ func (e Entry) checkRevivedKeys(versions []Version) error {
 	return nil
 }
 
-// checkLaterChanges refuses an entry that changes a member which the board has changed since the entry was made.
+// checkLaterChanges rejects an entry that would overwrite a field which the board has changed since the entry was created.
 func (e Entry) checkLaterChanges(merged federation.Country, versions []Version) error {
 	if e.Created.IsZero() {
 		return nil
@@ -212,7 +222,7 @@ func (e Entry) checkLaterChanges(merged federation.Country, versions []Version) 
 
 var memberNames = [...]string{"operator", "contact", "endpoints", "cosigner", "witnessedBy"}
 
-// membersOf returns the members that memberNames names, as text. c may be nil.
+// fieldsOf returns the values of the fields listed in fieldNames, as text. c may be nil.
 func membersOf(c *federation.Country) (members [len(memberNames)]string) {
 	if c == nil {
 		return members
@@ -220,7 +230,8 @@ func membersOf(c *federation.Country) (members [len(memberNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the keys that merged keeps, although the entry has a list of their sort without them.
+// unlistedKeys returns the log and accreditation keys that merged keeps but the entry omits. It ignores a kind of key that the
+// entry does not list at all, and accreditation keys if the policy is unverified.
 func (e Entry) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {
@@ -235,7 +246,7 @@ func (e Entry) unlistedKeys(merged federation.Country) (keys []string) {
 	return keys
 }
 
-// notes names the keys that stay in the zone although the operator's registry does not use them.
+// notes returns messages for the board about keys that stay in the zone although the operator's registry does not use them.
 func (e Entry) notes(merged federation.Country, kept []string) (s textLines) {
 	const howToEnd = "To end it, the operator makes an entry with --drop-key"
 	for _, key := range kept {

@@ -16,40 +16,40 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file makes a country's entry from its operator's files, and from what its running nodes say.
+// This file builds a country's Entry from the operator's configuration files and the responses of the running nodes.
 
-// Env is what making an entry needs from its caller.
+// EntryEnv holds the dependencies that the caller supplies for building an Entry.
 type Env struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
 	Keys  *keyring.Keyring
 
-	Client   func(url string, o client.Options) (*client.Client, error) // of an endpoint
-	Describe func(context.Context) (wire.Registry, error)               // asks the registry that a successor has restored
+	Client   func(url string, o client.Options) (*client.Client, error) // creates a client for one endpoint
+	Describe func(context.Context) (wire.Registry, error)               // queries the registry that a new operator has restored
 }
 
-// Node has the settings of a node that an entry is made from.
+// NodeConfig holds the settings of a registry node that are needed to build an Entry.
 type Node struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
 
 	Country registry.Country // may be empty
 
-	Listed  bool // its own list of voters includes it, which may be outdated
+	Listed  bool // the node is in its own voter list, which may be outdated
 	Replica bool
 }
 
-// ReadNode reads the configuration file of a node.
+// ReadNodeFunc reads the configuration file of a node.
 type ReadNode func(path string) (Node, error)
 
-// Cluster is the source of a country's entry: the directory of its nodes' settings, and the answers of its endpoints.
+// EntryBuilder builds a country's Entry from the configuration files of its nodes and the responses of its endpoints.
 type Cluster struct {
 	env     Env
 	dir     string
-	voter   Node             // a node that signs
-	answers []endpointAnswer // nil until Ask
+	voter   Node             // a node that has the checkpoint key
+	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// ReadCluster reads the settings of the nodes in dir. It adds their endpoints to an entry that has none.
+// NewEntryBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
 func ReadCluster(env Env, entry *federation.Country, dir string, read ReadNode) (*Cluster, error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
 	var voter Node
@@ -76,7 +76,8 @@ func ReadCluster(env Env, entry *federation.Country, dir string, read ReadNode) 
 	return &Cluster{env: env, dir: dir, voter: voter}, nil
 }
 
-// warnOfOtherCheckpointKeys warns if listed voters have different keys. A removed node's stale file still lists that node.
+// warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen because a removed node's
+// stale configuration still lists the node as a voter.
 func warnOfOtherCheckpointKeys(env Env, voter Node, nodes []Node) {
 	for _, n := range nodes {
 		if !n.Listed || n.CheckpointKey == voter.CheckpointKey {
@@ -92,7 +93,8 @@ func warnOfOtherCheckpointKeys(env Env, voter Node, nodes []Node) {
 	}
 }
 
-// defaultEndpoints returns the URLs of listed voters and read replicas. If no node is listed, all nodes count.
+// defaultEndpoints returns the URLs of the listed voters and the read replicas. If no node is a listed voter, it returns the URLs
+// of all nodes.
 func defaultEndpoints(env Env, nodes []Node) (urls []string) {
 	anyListed := slices.ContainsFunc(nodes, func(n Node) bool { return n.Listed })
 	for _, n := range nodes {

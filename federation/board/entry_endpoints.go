@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// endpoint returns the URL at which others reach a node. One that listens on all addresses is reached at the host that
-// the other nodes use. With TLS, it is a host that the certificate is for, if the certificate is on this machine.
+// endpoint returns the node's public URL. If the node listens on all addresses, the host is taken from its peer address. With
+// TLS, it prefers a host that the node's certificate covers, if the certificate file is on this machine.
 func (n Node) endpoint() string {
 	host, port, _ := net.SplitHostPort(n.HTTP) // both addresses were validated
 	peer, _, _ := net.SplitHostPort(n.Address)
@@ -59,20 +59,20 @@ func readCertificate(path string) *x509.Certificate {
 	return nil
 }
 
-// tryWait is how long an endpoint may take to answer.
+// endpointTimeout is the timeout for a request to an endpoint.
 const tryWait = 3 * time.Second
 
 // retryPause is the time between two rounds of requests to the endpoints.
 const retryPause = 250 * time.Millisecond
 
-// endpointAnswer is what an endpoint says of its registry.
+// endpointAnswer is the result of querying one endpoint about its registry.
 type endpointAnswer struct {
 	url string
 	who wire.Registry
 	err error
 
-	unconfirmed error // why the log that it names may have ended
-	ended       error // why that log is known to have ended
+	unconfirmed error // why the reported log could not be confirmed as current
+	ended       error // set if the reported log is known to have ended
 }
 
 func (a endpointAnswer) namesLog() bool { return a.who.LogOrigin != "" }
@@ -81,16 +81,18 @@ func (a endpointAnswer) unconfirmedError() error {
 	return registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
 }
 
-// Ask asks each endpoint whose it is. Without it, the entry names the registry's first log, and has the keys of its first policy.
+// QueryEndpoints asks each endpoint which registry and log it serves. If it is not called, the entry gets the registry's first
+// log and the keys of its first policy.
 func (c *Cluster) Ask(ctx context.Context, urls []string) (err error) {
 	c.answers, err = askEndpoints(ctx, c.env, urls)
 	return err
 }
 
-// askEndpoints returns the endpoints' answers. For as long as Env.Retry allows, it waits for a leader to confirm the log.
+// askEndpoints queries all endpoints concurrently. It retries for up to EntryEnv.Retry, until a leader confirms that the reported
+// log is current.
 func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer, error) {
-	var earlier error // of the previous round
-	var ended error   // of any round, since the node that knows of a restore may stop responding
+	var earlier error // the previous round's error
+	var ended error   // kept across rounds: the node that reported a restore may go down
 	deadline := time.Now().Add(env.Retry)
 	for {
 		answers := make([]endpointAnswer, len(urls))
@@ -109,7 +111,7 @@ func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer
 			ended = cmp.Or(a.ended, ended)
 		}
 
-		// Nodes that have stopped responding confirm nothing.
+		// If the nodes have stopped responding, the previous round's error still applies.
 		unconfirmed = cmp.Or(unconfirmed, earlier)
 		earlier = unconfirmed
 		if !timeutil.Sleep(ctx, retryPause) {
@@ -126,7 +128,8 @@ func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer
 	}
 }
 
-// askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
+// askEndpoint queries one endpoint, and checks that the log which it reports is current. A restored node keeps reporting the old
+// log until the first leader starts the new one.
 func askEndpoint(ctx context.Context, env Env, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, env, url)
@@ -150,7 +153,8 @@ func askEndpoint(ctx context.Context, env Env, url string) endpointAnswer {
 	return a
 }
 
-// presentOrigin returns the name of the log that a registry signs now. The read is linearizable, so it waits for a leader.
+// presentOrigin returns the origin of the log that a registry currently signs. The read is linearizable, so it waits for a
+// leader.
 func presentOrigin(ctx context.Context, env Env, url string) (string, error) {
 	c, err := env.Client(url, client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
 	if err != nil {
@@ -166,7 +170,7 @@ func presentOrigin(ctx context.Context, env Env, url string) (string, error) {
 	return checkpoint.Origin, err
 }
 
-// checkConfirmed fails if endpoints name a log, and none of them can confirm that it is still in use.
+// checkConfirmed fails if some endpoints report a log, but none can confirm that its log is current.
 func checkConfirmed(answers []endpointAnswer) (err error) {
 	for _, a := range answers {
 		if a.unconfirmed != nil {
@@ -178,7 +182,8 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed turns unconfirmed into a warning, if the registry is only unavailable and a node rules out a pending restore.
+// acceptUnconfirmed downgrades the error unconfirmed to a warning, if confirmation failed only because the registry is
+// unavailable, and some node reports that no restore is pending.
 func acceptUnconfirmed(env Env, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {
@@ -198,11 +203,12 @@ func acceptUnconfirmed(env Env, answers []endpointAnswer, unconfirmed error) err
 	return nil
 }
 
-// epochOf returns the number in the name of the log that a registry signs, also before it has published a checkpoint.
+// timelineOf returns the timeline number in the origin of a registry's current log. It also works before the registry has
+// published a checkpoint.
 func epochOf(who wire.Registry) uint64 {
 	if who.LogOrigin != "" {
-		_, epoch := proof.SplitOrigin(who.LogOrigin)
-		return epoch
+		_, timeline := proof.SplitOrigin(who.LogOrigin)
+		return timeline
 	}
 	if who.Timeline != nil && who.Timeline.Position > 0 {
 		return who.Timeline.Epoch
@@ -210,17 +216,18 @@ func epochOf(who wire.Registry) uint64 {
 	return 0
 }
 
-// latestEpoch returns the highest epoch among a country's endpoints. A node from before a restore may still run.
+// latestTimeline returns the highest timeline number that a country's endpoints report. They can differ, because a node from
+// before a restore may still be running.
 func latestEpoch(env Env, country registry.Country, answers []endpointAnswer) uint64 {
-	var epochs []uint64
+	var timelines []uint64
 	for _, a := range answers {
 		if a.err == nil && a.who.Country == country {
-			epochs = append(epochs, epochOf(a.who))
+			timelines = append(timelines, epochOf(a.who))
 		}
 	}
 
-	if len(epochs) > 0 {
-		return slices.Max(epochs)
+	if len(timelines) > 0 {
+		return slices.Max(timelines)
 	}
 	if len(answers) > 0 {
 		env.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
@@ -229,7 +236,8 @@ func latestEpoch(env Env, country registry.Country, answers []endpointAnswer) ui
 	return 0
 }
 
-// ReportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
+// ReportEndpoints checks each endpoint against entry, and reports the results through EntryEnv.Say. Problems are only warnings,
+// because the nodes may be started later.
 func (c *Cluster) ReportEndpoints(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup
@@ -260,7 +268,7 @@ func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a end
 
 	who := a.who
 	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
-	_, epoch := proof.SplitOrigin(origin)
+	_, timeline := proof.SplitOrigin(origin)
 	unlisted := func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }
 	switch {
 	case a.err != nil:
@@ -270,7 +278,7 @@ func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a end
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
 		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
 			who.CheckpointKey, entry.Logs[0].Key)
-	case epochOf(who) != epoch:
+	case epochOf(who) != timeline:
 		return fmt.Errorf("the endpoint does not serve the log %s: its node was not restored with the others", origin)
 	case slices.ContainsFunc(entry.Accreditation, unlisted) && entry.Logs[0].Successor == "":
 		return fmt.Errorf("the endpoint differs from the country's entry: "+
@@ -285,7 +293,7 @@ func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a end
 	return nil
 }
 
-// isGuarded reports whether followers of a real zone refuse to connect to an endpoint.
+// isGuarded reports whether url has a private address, to which followers of a production zone refuse to connect.
 func isGuarded(ctx context.Context, url string) bool {
 	guarded := fetch.NewTransport(nil)
 	c, err := client.New(url, client.Options{Transport: guarded, Timeout: tryWait})

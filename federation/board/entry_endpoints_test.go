@@ -14,9 +14,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The epoch is 0 until a registry is restored from a backup. Then it is that of the new timeline.
+// The timeline number is 0 until a registry is restored from a backup. After that, it is the new timeline's number.
 func TestEpochOfARegistry(t *testing.T) {
-	// Only a restored timeline begins at a position above 0. A published log has the epoch as the third part of its origin.
+	// Only a restored timeline begins at a position above 0. A restored log has its timeline number as the third part of its
+	// origin.
 	founded := &wire.Timeline{Epoch: 5}
 	restored := &wire.Timeline{Epoch: 7, Position: 3}
 	for name, c := range map[string]struct {
@@ -44,7 +45,7 @@ func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	}
 }
 
-// A restored node without a leader still names the ended log, and cannot answer a linearizable read.
+// A restored node without a leader still reports the old log, and cannot serve a linearizable read.
 func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
 	ctx, stopRetrying := context.WithCancel(t.Context())
 	defer stopRetrying()

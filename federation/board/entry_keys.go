@@ -15,25 +15,26 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file adds the country code and the keys to a zone entry. The running registry is trusted only for the epoch of its log: all
-// keys come from the operator's own files, or are signed by those.
+// This file adds the country code and the keys to a zone entry. The running registry is trusted only for its log's timeline
+// number. All keys come from the operator's own files, or from policies that those keys have signed.
 
-// AddKeys adds the code and the keys of the registry. successor is empty, or names the key of an operator who takes over.
+// AddKeys adds the country code, the log key and the accreditation keys to entry. For a takeover, successor names the new
+// operator's key. Otherwise it is empty.
 func (c *Cluster) AddKeys(ctx context.Context, entry *Entry, successor string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
 
-	var epoch uint64
+	var timeline uint64
 	switch {
 	case successor != "":
-		epoch, err = addSuccessorKeys(ctx, c.env, entry, c.voter, successor, own, c.answers)
+		timeline, err = addSuccessorKeys(ctx, c.env, entry, c.voter, successor, own, c.answers)
 	case c.voter.Policy != "":
-		epoch, err = addFounderKeys(ctx, c.env, entry, c.voter, own, c.answers)
+		timeline, err = addFounderKeys(ctx, c.env, entry, c.voter, own, c.answers)
 	case slices.ContainsFunc(c.answers, func(a endpointAnswer) bool { return a.listsAny(c.voter.Country, own) }):
-		// The operator has taken over.
+		// This operator took the country over earlier, so the nodes' configuration has no first policy.
 		entry.Code = c.voter.Country
-		epoch = latestEpoch(c.env, entry.Code, c.answers)
-		err = addPolicyKeys(ctx, c.env, entry, policyRoot{country: entry.Code, own: own}, epoch, c.answers)
+		timeline = latestEpoch(c.env, entry.Code, c.answers)
+		err = addPolicyKeys(ctx, c.env, entry, policyRoot{country: entry.Code, own: own}, timeline, c.answers)
 	default:
 		return errtag.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
 			"if you are taking over the country from another operator, or keep your accreditation key elsewhere, add --successor",
@@ -47,7 +48,7 @@ func (c *Cluster) AddKeys(ctx context.Context, entry *Entry, successor string) (
 	if err != nil {
 		return err
 	}
-	entry.Logs[0].Key, err = proof.VerifierKey(proof.Origin(c.voter.LogHost, entry.Code, epoch), signer.Public())
+	entry.Logs[0].Key, err = proof.VerifierKey(proof.Origin(c.voter.LogHost, entry.Code, timeline), signer.Public())
 	return err
 }
 
@@ -59,19 +60,19 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 	return slices.ContainsFunc(keys, func(key jws.Multikey) bool { return slices.Contains(a.who.Policy.Accreditation, key) })
 }
 
-// addFounderKeys adds the code and the accreditation keys of an operator who has the registry's first policy. It returns the epoch
-// of the log.
+// addFounderKeys adds the country code and the accreditation keys for the original operator, who has the registry's first policy
+// on file. It returns the log's timeline number.
 func addFounderKeys(ctx context.Context, env Env, entry *Entry, voter Node, own []jws.Multikey,
-	answers []endpointAnswer) (epoch uint64, _ error) {
+	answers []endpointAnswer) (timeline uint64, _ error) {
 	first, err := readFirstPolicy(voter.Policy)
 	if err != nil {
 		return 0, fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
 	}
 
 	entry.Code = first.Country
-	epoch = latestEpoch(env, entry.Code, answers)
-	err = addPolicyKeys(ctx, env, entry, policyRoot{country: entry.Code, first: first, own: own}, epoch, answers)
-	return epoch, err
+	timeline = latestEpoch(env, entry.Code, answers)
+	err = addPolicyKeys(ctx, env, entry, policyRoot{country: entry.Code, first: first, own: own}, timeline, answers)
+	return timeline, err
 }
 
 func readFirstPolicy(path string) (*registry.Policy, error) {
@@ -82,10 +83,10 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 	return registry.ParsePolicy(text, nil)
 }
 
-// addSuccessorKeys adds the code and the accreditation keys of an operator who takes the country over, or has done so. It returns the
-// epoch of the log.
+// addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking the country over, or already
+// has. It returns the log's timeline number.
 func addSuccessorKeys(ctx context.Context, env Env, entry *Entry, voter Node, successor string,
-	own []jws.Multikey, answers []endpointAnswer) (epoch uint64, _ error) {
+	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
 	key, _, err := env.Keys.PublicKey(successor)
 	if err != nil {
 		return 0, err
@@ -100,23 +101,24 @@ func addSuccessorKeys(ctx context.Context, env Env, entry *Entry, voter Node, su
 	}
 
 	entry.Code = who.Country
-	epoch = who.Timeline.Epoch
+	timeline = who.Timeline.Epoch
 	root := policyRoot{country: entry.Code, own: append(own, key)}
 	if !slices.Contains(who.Policy.Accreditation, key) || !hasTakenOver(ctx, env, root, voter, who, answers) {
 		entry.Accreditation = []jws.Multikey{key}
 		entry.Logs[0].Successor = key
-		return epoch, nil
+		return timeline, nil
 	}
 
 	// Naming this key as a successor would let it replace the policy even after it has been withdrawn.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
-	err = addPolicyKeys(ctx, env, entry, root, epoch, answers)
-	return epoch, err
+	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)
+	return timeline, err
 }
 
-// hasTakenOver reports whether an earlier log has the operator's host, or the operator has signed a policy. A key in the policy
-// does not show that, because the previous operator may have listed it as a spare.
+// hasTakenOver reports whether the takeover has already happened: an earlier log's origin has this operator's host, or this
+// operator has signed a policy. Finding the operator's key in the policy is not enough, because the previous operator may have
+// listed it as a spare.
 func hasTakenOver(ctx context.Context, env Env, root policyRoot, voter Node, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }
@@ -125,5 +127,5 @@ func hasTakenOver(ctx context.Context, env Env, root policyRoot, voter Node, who
 	}
 
 	chain, err := longestPolicyChain(ctx, env, root, who.Timeline.Epoch, answers)
-	return len(chain) > 0 || err != nil // the error is a conflict between such policies, which addPolicyKeys reports
+	return len(chain) > 0 || err != nil // err means that two such policies conflict; addPolicyKeys reports that
 }

@@ -17,20 +17,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// acceptedPolicy is a policy of a verified chain.
+// acceptedPolicy is one policy in a verified chain of policies.
 type acceptedPolicy struct {
 	*registry.Policy
 	accepted registry.Millis // when the registry accepted it, according to a node; 0 for the first policy
 }
 
-// policyRoot is what the operator has on file, and so where a chain of signed policies may begin.
+// policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	first   *registry.Policy // nil after a takeover; the chain then begins with the first policy that one of own has signed
+	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy signed by a key in own
 	own     []jws.Multikey   // the keys in the cluster's directory
 }
 
-// chain returns the policies that are trusted without a signature.
+// chain returns the start of the chain: the first policy, which is trusted without verification, or nil after a takeover.
 func (r policyRoot) chain() []acceptedPolicy {
 	if r.first == nil {
 		return nil
@@ -54,23 +54,23 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 	return &p.Policy, p.CheckAgain(p.Version)
 }
 
-// addPolicyKeys gives an entry the accreditation keys of the registry's current policy, and drops the keys that only earlier
-// policies had. If it cannot verify that policy, the country keeps the keys in the root zone. Only a chain of signed policies
-// can add or remove a key. Otherwise an intruder on one node could get a key into the root zone, or stop all lookups by
-// getting one out.
-func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, epoch uint64,
+// addPolicyKeys sets the entry's accreditation keys to those of the registry's current policy, and drops the keys that only
+// earlier policies listed. If it cannot verify the current policy, the country keeps its keys in the root zone. Only a chain of
+// signed policies can add or remove a key. Otherwise an attacker who controls one node could add a key to the root zone, or break
+// all lookups by removing one.
+func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
 		return a.err != nil || a.who.Country != root.country || hasNothingNew
 	})
 
-	chain, err := longestPolicyChain(ctx, env, root, epoch, answers)
+	chain, err := longestPolicyChain(ctx, env, root, timeline, answers)
 	if err != nil {
 		return err
 	}
-	if len(chain) == 0 || !checkClaims(env, chain, epoch, answers) {
-		entry.Claimed = claimedKeys(epoch, answers)
+	if len(chain) == 0 || !checkClaims(env, chain, timeline, answers) {
+		entry.Claimed = claimedKeys(timeline, answers)
 		env.Say("WARNING: the current policy could not be verified, so the country keeps the keys that the root zone has. "+
 			"The nodes claim %s. If you have withdrawn another key, name it with --drop-key. "+
 			"To join a zone, name each of your keys with --add-accreditation-key", entry.Claimed)
@@ -87,11 +87,11 @@ func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, 
 	return nil
 }
 
-// claimedKeys returns the accreditation keys of the latest policy that an endpoint of this log states.
-func claimedKeys(epoch uint64, answers []endpointAnswer) []jws.Multikey {
+// claimedKeys returns the unverified accreditation keys of the newest policy that any endpoint on the given timeline reports.
+func claimedKeys(timeline uint64, answers []endpointAnswer) []jws.Multikey {
 	var latest registry.Policy
 	for _, a := range answers {
-		if epochOf(a.who) == epoch && a.who.Policy.Version > latest.Version {
+		if epochOf(a.who) == timeline && a.who.Policy.Version > latest.Version {
 			latest = a.who.Policy
 		}
 	}
@@ -117,13 +117,15 @@ func droppedKeys(chain []acceptedPolicy) (dropped []string) {
 	return slices.Compact(dropped)
 }
 
-// checkClaims compares the keys that the endpoints claim with the signed ones. It returns false if the current log has a later policy
-// than the chain, with other keys.
-func checkClaims(env Env, chain []acceptedPolicy, epoch uint64, answers []endpointAnswer) (isCurrent bool) {
+// checkClaims compares the accreditation keys that the endpoints report with those in the verified chain, and warns of
+// differences. It returns false if an endpoint on the current timeline reports a policy that is newer than the chain and has
+// different keys.
+func checkClaims(env Env, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
 	isCurrent = true
 
-	// A withdrawn key can sign a forged chain, and its node can claim a later log. So endpoints of all logs are compared.
+	// Compare the endpoints of all timelines: an attacker can forge a chain with a withdrawn key, and serve it from a node that
+	// claims a later timeline.
 	for _, a := range answers {
 		claimed := a.who.Policy
 		signed := newest
@@ -134,7 +136,7 @@ func checkClaims(env Env, chain []acceptedPolicy, epoch uint64, answers []endpoi
 			continue
 		}
 
-		if claimed.Version > newest.Version && epochOf(a.who) == epoch {
+		if claimed.Version > newest.Version && epochOf(a.who) == timeline {
 			isCurrent = false
 			continue
 		}
@@ -144,8 +146,9 @@ func checkClaims(env Env, chain []acceptedPolicy, epoch uint64, answers []endpoi
 	return isCurrent
 }
 
-// warnOfUnknownKeys warns of each key of the newest policy that a thief may have added with a stolen one. The entry keeps such keys,
-// because resolvers reject a country whose entry lacks a key of its policy.
+// warnOfUnknownKeys warns about each key in the newest policy that is not in the operator's files, because an attacker may have
+// added it using a stolen key. The entry keeps such keys, because resolvers reject a country whose entry lacks a key of its
+// policy.
 func warnOfUnknownKeys(env Env, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {
@@ -167,10 +170,10 @@ func warnOfUnknownKeys(env Env, root policyRoot, chain []acceptedPolicy) {
 	}
 }
 
-// keysInFiles returns the public keys of the key files in dir. It asks for no passphrase, and skips the nodes' subdirectories, to
-// which a server may write.
+// keysInFiles returns the public keys of the key files in dir, without prompting for a passphrase. It skips the nodes'
+// subdirectories, which a server can write to.
 func keysInFiles(dir string) (keys []jws.Multikey) {
-	entries, _ := os.ReadDir(dir) // at worst, a known key gets a warning
+	entries, _ := os.ReadDir(dir) // on an error, a known key merely gets a warning
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
@@ -183,13 +186,14 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 	return keys
 }
 
-// longestPolicyChain returns the policies that follow from root, from the endpoints of the log with this epoch. It may be empty.
-func longestPolicyChain(ctx context.Context, env Env, root policyRoot, epoch uint64,
+// longestPolicyChain fetches the policies from each endpoint on the given timeline, and returns the longest chain that verifies
+// from root. The chain may be empty.
+func longestPolicyChain(ctx context.Context, env Env, root policyRoot, timeline uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
 	longest := root.chain()
 	signed := map[uint64]string{} // by version
 	for _, a := range answers {
-		if epochOf(a.who) != epoch {
+		if epochOf(a.who) != timeline {
 			continue
 		}
 		entries, err := fetchPolicies(ctx, env, a.url, root.country)
@@ -226,7 +230,7 @@ func fetchPolicies(ctx context.Context, env Env, url string, country registry.Co
 	}
 	defer c.Close()
 
-	// The newest policy may not be published yet. Without a leader it will not be, so the second request does not wait.
+	// First wait for the newest policy to be published. That fails without a leader, so retry without waiting.
 	subject := merkle.PolicyKey(string(country))
 	b, err := c.SubjectBundle(ctx, subject, true)
 	if err != nil || b.Policy == nil {

@@ -1,11 +1,11 @@
-// Package board writes the root zone, the signed list of all countries' registries. The board is the group of
-// people whose keys sign the zone. One of them creates a [Proposal], the members sign it on offline machines, and it is
-// published once enough have signed. Between proposals, an online key regularly signs that the zone is still current ([Keep]).
+// Package board writes the root zone, the signed list of all countries' registries. The board is the group of people whose keys
+// sign the zone. One of them creates a [Proposal], the members sign it on offline machines, and it is published once enough have
+// signed. Between proposals, an online key regularly signs that the zone is still current ([RenewTimestamp]).
 //
-// The zone is a repository of The Update Framework (TUF). The board signs two of its files: the root, which lists the
-// board's keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the
-// facts from which each signer rebuilds them. So a member signs nothing that [Proposal.Changes] does not show. Start
-// reading at Proposal; publish.go writes the files.
+// The zone is a repository of The Update Framework (TUF). The board signs two of its files: the root, which lists the board's
+// keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the data from which
+// each signer rebuilds them. So everything that a member signs is shown by [Proposal.Changes]. Start reading at Proposal;
+// publish.go writes the files.
 package board
 
 import (
@@ -44,7 +44,7 @@ type Signatures struct {
 	Targets []byte `json:"targets,omitzero"`
 }
 
-// Propose returns a proposal that changes nothing yet. The first one needs a Board.
+// Propose returns a proposal for the version after base, with no changes yet. If base is nil, the caller must set Board.
 func Propose(base *federation.Zone, now time.Time) *Proposal {
 	p := &Proposal{Version: 1, Expires: now.UTC().Truncate(time.Second).Add(federation.BoardValidity),
 		Countries: federation.Countries{V: 1}}
@@ -60,15 +60,15 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 // clockSlack is how far the clock of another machine may be ahead.
 const clockSlack = time.Hour
 
-// MaxProposal is the maximum size of a proposal, in bytes.
+// MaxProposalSize is the maximum size of a proposal file, in bytes.
 const MaxProposal = 2 * federation.MaxCountries
 
 // ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
 	var parts struct {
-		Countries jsontext.Value `json:"countries"` // its format version is also that of the proposal
+		Countries jsontext.Value `json:"countries"` // its format version also versions the proposal
 	}
-	_ = json.Unmarshal(text, &parts) // the strict reading below reports the error
+	_ = json.Unmarshal(text, &parts) // the strict decoding below reports any error
 	if err := formatversion.CheckJSON("the proposal", parts.Countries, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
@@ -80,7 +80,7 @@ func ParseProposal(text []byte) (*Proposal, error) {
 	return p, nil
 }
 
-// JSON returns the file of the proposal.
+// JSON encodes the proposal in the file format that ParseProposal reads.
 func (p *Proposal) JSON() ([]byte, error) { return encode(p) }
 
 func encode(v any) ([]byte, error) {
@@ -111,8 +111,8 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 		c.Accreditation = old.Accreditation
 	}
 
-	// A key that is listed already keeps its decision. The exception is a new Successor, which hands the country to another
-	// operator, and so needs a new decision.
+	// A key that is already listed keeps its original Decision, unless it gains a new Successor. That hands the country to
+	// another operator, and so needs a new decision.
 	for i, l := range c.Logs {
 		c.Logs[i].Decision = why.Decision
 		j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key })
@@ -160,7 +160,7 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	}
 
 	for _, c := range p.Countries.Countries {
-		// A later status must not begin before this one, so a start in the future would block changes until then.
+		// Status periods must be in time order, so one that starts in the future would block status changes until then.
 		if c.Status.Since.After(now.Add(clockSlack)) {
 			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))
@@ -187,15 +187,15 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	return p.Board.check(p.Countries.Test)
 }
 
-// drafts are the TUF files that a proposal stands for.
+// drafts holds the TUF files that are built from a proposal.
 type drafts struct {
 	root      *metadata.Metadata[metadata.RootType] // nil if the root file is unchanged
 	targets   *metadata.Metadata[metadata.TargetsType]
 	countries federation.File
 }
 
-// drafts builds the files of the proposal, and adds all valid signatures to them. signed reports for each key in
-// p.Signatures whether its signatures count. p must have passed Check.
+// drafts builds the proposal's files, and adds all valid signatures to them. For each key in p.Signatures, signed reports whether
+// the key belongs to a member and its signatures verify. p must have passed Check.
 func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)
@@ -270,7 +270,8 @@ func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
 	return false
 }
 
-// Sign adds a member's signatures. The error is one of Check, or has kind Forbidden if key belongs to no member.
+// Sign adds a member's signatures to the proposal. It returns any error from Check, or an error of kind Forbidden if key is not a
+// member's.
 func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (err error) {
 	if err := p.Check(base, now); err != nil {
 		return err
@@ -295,8 +296,8 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 	return err
 }
 
-// Missing describes whose signatures are still needed, one line per board. It is empty if there are enough. p must have
-// passed Check.
+// MissingSignatures describes whose signatures are still needed, in one line per board. The result is empty if there are enough.
+// p must have passed Check.
 func (p *Proposal) Missing(base *federation.Zone) (missing []string) {
 	_, signed := p.drafts(base)
 	for i, b := range p.boards(base) {

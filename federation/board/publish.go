@@ -23,8 +23,8 @@ import (
 // repository of The Update Framework (TUF). The members of the board have signed its root and targets files in a Proposal.
 // The snapshot and the timestamp are signed here, with the online key. Their version is the Unix time of their signing.
 
-// Published returns the zone in the board's directory, even if it has expired. root is the trusted root; if it is nil,
-// the directory's 1.root.json is used. The error is ErrNoZone before the first Publish.
+// OpenPublished reads and verifies the zone in the board's directory d, even if it has expired. root is the trusted root; if it
+// is nil, the directory's 1.root.json is used. Before the first Publish, the error is ErrNoZone.
 func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -44,12 +44,12 @@ func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	return federation.OpenOwn(roots, d)
 }
 
-// ErrNoZone says that a directory has no zone. Its kind is Invalid.
+// ErrNoZone means that a directory contains no zone. Its kind is Invalid.
 var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it back from the server that runs dcann zone keep, " +
 	"or from any node. To begin a new zone, use dcann zone init")
 
-// Publish writes the files of a proposal that has enough signatures, with a new snapshot and timestamp signed by the
-// online key. If it is interrupted, call it again. The error is one of Proposal.Check, or has kind Forbidden for too few
+// Publish writes the files of a proposal that has enough signatures, with a new snapshot and timestamp signed by the online key.
+// If it is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden for too few
 // signatures or a wrong online key.
 func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
@@ -129,8 +129,8 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// Clients refuse a version below the last one, so go above it. The exception is a last version far in the future, from
-	// a wrong clock: clients have refused that one, and would refuse any higher one too.
+	// Clients reject a version below the last one, so choose a higher one. The exception is a last version far in the future,
+	// from a wrong clock: clients have rejected that version, and would reject any higher one too.
 	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -170,11 +170,11 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 	return fileOf(name, m), nil
 }
 
-// Keep keeps the zone in d fresh: it signs a new snapshot and a new timestamp. It cannot change anything else.
+// RenewTimestamp keeps the zone in d fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
 //
-// follower is a client of the zone in d, with its own copy in another directory. That copy remembers the newest version.
-// So if d was restored from an old backup, Keep notices, and does not sign the outdated files as current. The error's kind
-// is Unverifiable in that case, and Forbidden for a wrong online key.
+// follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d was
+// restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable in
+// that case, and Forbidden for a wrong online key.
 func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// AuditorMajority returns the quorum that a zone with n auditors should have, so that one break-in cannot forge a proof. It
-// returns 0 for fewer than three auditors, whose majority would not survive the loss of one.
+// AuditorMajority returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising one auditor
+// is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate losing one.
 func AuditorMajority(n int) int {
 	if n < 3 {
 		return 0
@@ -15,11 +15,11 @@ func AuditorMajority(n int) int {
 	return n/2 + 1
 }
 
-// quorumWarnings checks a proposed list of countries, cs, for a quorum that is weak or cannot be met. Clients accept a
-// country's answers only if enough others have cosigned its transparency log: witnesses, which other countries run, and
-// auditors. The result has one line for each problem. base is the current zone, or nil.
+// quorumWarnings checks a proposed list of countries, cs, for a quorum that is weak or cannot be met. Clients accept a country's
+// responses only if enough witnesses (run by other countries) and auditors have cosigned its transparency log. The result has one
+// line for each problem. base is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
-	mostWitnesses := 0 // of any country
+	mostWitnesses := 0 // the most witnesses that any one country has
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if !c.Serves() {
@@ -38,9 +38,9 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
 
-		// A new witness needs time before it cosigns. Until then, the quorum must be met by those that stay from base.
+		// A new witness needs time before it cosigns. Until then, the witnesses that base already lists must meet the quorum.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
-			continue // the country is not served yet, so no client loses answers
+			continue // clients do not use this country yet, so no lookup can break
 		}
 		before := base.Witnesses(base.Find(c.Code))
 		staying := slices.DeleteFunc(slices.Clone(witnesses), func(w *federation.Country) bool {
@@ -54,26 +54,29 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		}
 	}
 
-	// A board gets here when a country leaves.
+	// The quorum can come to require every witness when a country leaves.
 	if majority := mostWitnesses/2 + 1; cs.Quorum.Witnesses == mostWitnesses && majority < mostWitnesses {
 		s.add("WARNING: the quorum needs all %d witnesses of a country, so nothing new is proved while one is down: "+
 			"propose --need-witnesses %d", mostWitnesses, majority)
 	}
 
-	// This is no rule of Countries.Validate: published zones must stay valid, and a disaster can call for a lower quorum.
+	// This is only a warning, not a rule in Countries.Validate: published zones must stay valid, and an emergency can call for a
+	// lower quorum.
 	majority := AuditorMajority(len(cs.Auditors))
 	if cs.Quorum.Auditors < majority {
 		s.add("WARNING: the quorum is only %d of %d auditors, so a forged proof needs no majority of them: "+
 			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)
 	}
 
-	// A board gets here by replacing an auditor: it raises the quorum for a fourth one, and then removes the old one.
+	// The quorum can come to require every auditor when one is replaced: the board raises it for a fourth auditor, and then
+	// removes the old one.
 	if majority > 0 && cs.Quorum.Auditors == len(cs.Auditors) {
 		s.add("WARNING: the quorum needs all %d auditors, so nothing new is proved while one is down: propose --need-auditors %d",
 			len(cs.Auditors), majority)
 	}
 
-	// A new auditor needs time too. All countries share the auditors, so this matters if any country is served today.
+	// A new auditor also needs time before it cosigns. All countries share the auditors, so warn if base has any country in
+	// service.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// Version is one published version of the list of countries.
+// PublishedVersion is one published version of the zone's list of countries, with the time at which it was proposed.
 type Version struct {
 	Countries federation.Countries
 	Proposed  time.Time
 }
 
-// Versions returns base, which d has, and then the earlier versions, newest first. It stops at a version that d lacks, as after
-// the loss of the keeper. The earlier ones are not verified, so they may only be a reason to refuse a change,
-// or to end a key that the country's policy does not allow.
+// ReadVersions returns the history of the zone in d, newest first, starting with the current zone, base. It stops at the first
+// version that d lacks, as after the loss of the keeper's server. Versions before base are not verified. They may therefore be
+// used only to reject a change, or to retire a key that the country's policy does not allow.
 func Versions(d federation.Dir, base *federation.Zone) ([]Version, error) {
 	all := []Version{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
 	for number := base.Version.Targets.Version - 1; number > 0; number-- {

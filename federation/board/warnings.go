@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// Warnings returns what the members should know besides the Changes. p must have passed Check.
+// Warnings returns the risks that board members should review before signing, in addition to Changes. p must have passed Check.
 func (p *Proposal) Warnings(base *federation.Zone) []string {
 	lines := slices.Concat(quorumWarnings(p.Countries, base), accreditationWarnings(p.Countries, base))
-	_, isValid := p.drafts(base) // by the key of each member who has signed
+	_, isValid := p.drafts(base) // keyed by each signer's public key
 	for _, key := range slices.Sorted(maps.Keys(isValid)) {
 		if !isValid[key] {
 			lines = append(lines, fmt.Sprintf(
@@ -22,9 +22,9 @@ func (p *Proposal) Warnings(base *federation.Zone) []string {
 	return lines
 }
 
-// accreditationWarnings has a line for each accreditation key that leaves the zone. Clients refuse a country whose policy lists
-// such a key, and a board that signs offline cannot see the policy. It also has a line for each key that arrives with a new log,
-// because a restore may have lost the withdrawal of that key.
+// accreditationWarnings returns a warning for each accreditation key that the proposal removes. Clients reject a country whose
+// policy still lists such a key, and a board that signs offline cannot check the policy. It also warns about each key that is
+// added together with a new log, because a restore may have lost that key's withdrawal.
 func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	if base == nil {
 		return nil
@@ -53,9 +53,10 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 	return s
 }
 
-// changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed. A key
-// that was a successor before is not a new operator's. Nor is a listed key, unless it comes with a new host: the previous
-// operator may have listed it as a spare.
+// changesOperator reports whether after hands the country to a new operator, who can replace the policy only once the zone has
+// changed. That is so if a log names a Successor key, with two exceptions: the key was already a successor, or it is already an
+// accreditation key and the log's host is unchanged. (With a new host, the previous operator may have listed the new operator's
+// key as a spare.)
 func changesOperator(before, after *federation.Country) bool {
 	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
 		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })
@@ -65,13 +66,13 @@ func changesOperator(before, after *federation.Country) bool {
 	})
 }
 
-// changesLog reports whether a country signs a log under another name than before, as it does after a restore.
+// changesLog reports whether after has a current log whose origin is not current in before, as happens after a restore.
 func changesLog(before, after *federation.Country) bool {
 	old := currentOrigins(before)
 	return slices.ContainsFunc(currentOrigins(after), func(origin string) bool { return !slices.Contains(old, origin) })
 }
 
-// currentOrigins returns the names of the logs that a country signs.
+// currentOrigins returns the origins of a country's logs that have not ended.
 func currentOrigins(c *federation.Country) (origins []string) {
 	for _, l := range c.Logs {
 		if !l.Ended {

@@ -21,22 +21,22 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// AuditEnv is what an auditor needs from its caller.
+// AuditEnv holds the settings and dependencies of an auditor server.
 type AuditEnv struct {
 	Env
 	Say     func(format string, args ...any) // reports progress and findings; it must be safe for concurrent use
-	Timeout time.Duration                    // of one request to a node
-	Retry   time.Duration                    // how long an auditor that does not cosign waits for a node
+	Timeout time.Duration                    // for each request to a node
+	Retry   time.Duration                    // how long to retry an unavailable node; ignored if the auditor cosigns
 }
 
-// Target is the one registry that an auditor with a trust file audits.
+// AuditTarget identifies the registry to audit, for an auditor that uses a trust file instead of the root zone.
 type Target struct {
-	URLs      string // of its nodes, with commas between them
+	URLs      string // comma-separated URLs of the registry's nodes
 	Transport http.RoundTripper
-	Once      bool // end after the published log, or at the first error
+	Once      bool // stop after auditing the published log, or at the first error
 }
 
-// OpenAuditor returns the audit of one registry, and the server that runs it. env needs a TrustFile.
+// OpenAuditor sets up the audit of a single registry, and returns it with the server that runs it. env.TrustFile must be set.
 func OpenAuditor(env AuditEnv, target Target) (*Audit, *server.Parts, error) {
 	p := &cosigning{Env: env.Env, trust: env.TrustFile.Value()}
 	p.watched.isAuditor = true
@@ -72,20 +72,20 @@ func (p *cosigning) newAuditor(trust *proof.Trust, nodes []*client.Client) *audi
 	return auditor.New(auditor.Config{Data: p.Data, Trust: trust, Nodes: nodes, Now: p.Now, Log: p.Log, Budget: &p.budget})
 }
 
-// Audit is the audit of one registry.
+// Audit runs an auditor.Auditor continuously against one registry, and reports its progress.
 type Audit struct {
 	server  *cosigning
 	env     AuditEnv
-	country registry.Country // if the zone has named it
+	country registry.Country // set only when auditing under a root zone
 	once    bool
 	auditor *auditor.Auditor
-	trouble atomic.Pointer[string] // of the last try; nil if it went well
+	trouble atomic.Pointer[string] // error text of the last attempt; nil if it succeeded
 
-	useTrust func(*proof.Trust) error // takes the new content of the trust file; nil under a root zone
+	useTrust func(*proof.Trust) error // applies a reloaded trust file; nil under a root zone
 
-	// Only follow uses these.
-	compared string       // origin of the last log that was compared with the one before it
-	loss     auditor.Loss // what that log lacks
+	// The fields below are used only by the goroutine that runs follow.
+	compared string       // origin of the last log that reportLoss has checked
+	loss     auditor.Loss // entries that the restore which began that log has lost
 }
 
 const (
@@ -93,11 +93,11 @@ const (
 	reportEvery = time.Minute
 )
 
-// nodes returns a client for each of the URLs, which have commas between them.
+// nodes returns a client for each URL in a comma-separated list.
 func (a *Audit) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
-	// A long log takes more requests than a node allows in a second.
+	// Retry, because downloading a long log exceeds a node's per-second rate limit.
 	o := client.Options{Transport: transport, Timeout: a.env.Timeout, Retry: 1500 * time.Millisecond}
-	if a.env.Cosigner == nil { // a cosigner must not wait for a node that waits for its first cosignature
+	if a.env.Cosigner == nil { // a cosigner must not block: the node may be waiting for its cosignature
 		o.Retry = max(o.Retry, a.env.Retry)
 	}
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
@@ -114,7 +114,7 @@ func (a *Audit) nodes(urls string, transport http.RoundTripper) (nodes []*client
 	return nodes, nil
 }
 
-// run audits until ctx is done or trying again cannot help, and reports its progress meanwhile.
+// run audits until ctx is done or a permanent error occurs, and reports progress regularly.
 func (a *Audit) run(ctx context.Context) error {
 	reporting, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -134,7 +134,8 @@ func (a *Audit) run(ctx context.Context) error {
 	return nil
 }
 
-// follow audits each published checkpoint. It returns when trying again cannot help.
+// follow polls the registry, and audits each published checkpoint. It returns when ctx ends or an error is permanent, or after
+// one attempt if a.once is set.
 func (a *Audit) follow(ctx context.Context) error {
 	for first := true; ; first = false {
 		err := a.auditor.AuditPublished(ctx)
@@ -152,7 +153,7 @@ func (a *Audit) follow(ctx context.Context) error {
 		}
 
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
-		givesUp := final && a.country == "" // a country may get a new log
+		givesUp := final && a.country == "" // under a root zone, the country may get a new log
 		if a.once || ctx.Err() != nil || givesUp {
 			return err
 		}
@@ -182,10 +183,10 @@ func (a *Audit) reportRegularly(ctx context.Context) {
 	}
 }
 
-// Progress returns how far the audit is.
+// Progress returns the current progress of the audit.
 func (a *Audit) Progress() auditor.Progress { return a.auditor.Progress() }
 
-// Report says in one line how far the audit is.
+// Summary returns a one-line description of the audit's progress, with any current warning.
 func (a *Audit) Report() string {
 	line := "nothing is audited yet"
 	if a.country != "" {

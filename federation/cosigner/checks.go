@@ -20,22 +20,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// watchedLogs is what the checks of a witness or an auditor know of its logs. It is safe for concurrent use.
+// watchedLogs holds the per-log status that a witness or an auditor reports in its readiness checks and metrics. It is safe for
+// concurrent use.
 type watchedLogs struct {
 	isAuditor bool // set before the server starts
 
 	mu     sync.Mutex
-	logs   []proof.Log                    // that are cosigned
-	audits map[registry.Country]lastAudit // "" for an auditor of one registry
+	logs   []proof.Log                    // the logs being cosigned
+	audits map[registry.Country]lastAudit // the key is "" when auditing a single registry
 
 	progress map[registry.Country]func() auditor.Progress
 
-	probing sync.Mutex // held during a probe of the disk; guards what follows
+	probing sync.Mutex // held while probing the disk; guards the fields below
 	probed  time.Time
 	disk    error
 }
 
-// probeEvery limits the writes that strangers can cause.
+// probeEvery is the minimum interval between disk probes. It limits the writes that unauthenticated readiness requests can cause.
 const probeEvery = time.Second
 
 func (r *watchedLogs) setLogs(trust *proof.Trust) {
@@ -44,7 +45,7 @@ func (r *watchedLogs) setLogs(trust *proof.Trust) {
 	r.logs = trust.Logs()
 }
 
-// watch adds the auditor of a country.
+// watch registers the progress function of a country's auditor.
 func (r *watchedLogs) watch(country registry.Country, progress func() auditor.Progress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -54,13 +55,13 @@ func (r *watchedLogs) watch(country registry.Country, progress func() auditor.Pr
 	r.progress[country] = progress
 }
 
-// lastAudit is how the last audit of a log has ended.
+// lastAudit is the result of the most recent audit of a log.
 type lastAudit struct {
-	cause string // of its failure, or ""
+	cause string // why the audit failed (see causeOf), or ""
 	err   error
-	lost  map[registry.EntryType]int64 // by the last restore
+	lost  map[registry.EntryType]int64 // entries lost in the last restore
 
-	progress auditor.Progress // at present; set by lastAudits
+	progress auditor.Progress // current progress; filled in by lastAudits
 }
 
 func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
@@ -72,7 +73,8 @@ func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
 	r.audits[country] = a
 }
 
-// lastAudits returns the last audit of each log. Confirming a suspicion can take hours, so it counts as a result meanwhile.
+// lastAudits returns the most recent audit result for each country. Confirming a suspicion can take hours, so it is reported as a
+// result, with the cause suspected, while it is in progress.
 func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -93,7 +95,8 @@ func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	return audits
 }
 
-// checks returns the checks of a witness or an auditor. Its own faults fail, and those of a log warn. They name no file.
+// checks returns the readiness checks of a witness or an auditor. Local faults are failures, and problems with a watched log are
+// only warnings. The messages contain no file paths.
 func (p *cosigning) checks() readiness.List {
 	r := &p.watched
 	r.mu.Lock()
@@ -165,7 +168,8 @@ func (a lastAudit) describe(country registry.Country) string {
 	return "the auditor cannot use its files for " + name + cmp.Or(errtext.CauseSuffix(a.err), ": its output says why")
 }
 
-// awaitsFirstAudit reports whether one of the logs has had no audit since the start. A rolling upgrade waits for that audit.
+// awaitsFirstAudit reports whether any of the logs has not been audited since startup. A rolling upgrade waits for that first
+// audit.
 func awaitsFirstAudit(logs []proof.Log, audits map[registry.Country]lastAudit) bool {
 	if _, ofOnlyRegistry := audits[""]; ofOnlyRegistry {
 		return false
@@ -186,7 +190,8 @@ func isRebuilding(audits map[registry.Country]lastAudit) bool {
 	return false
 }
 
-// probe writes a file into each directory, unless it has just done so. It logs the first failure of a series.
+// probe checks that each directory is writable by creating a file in it. Within probeEvery of the last probe, it returns the
+// cached result. It logs only the first of consecutive failures.
 func (p *cosigning) probe(dirs []witness.Dir) error {
 	r := &p.watched
 	r.probing.Lock()

@@ -14,8 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An audit that fails because of the registry or its log is only a warning. Trouble with its own files makes an auditor
-// unready.
+// An audit that fails because of the registry or its log is only a warning. An error in the auditor's own files makes it unready.
 func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	for _, c := range []struct {
 		failure  error
@@ -27,7 +26,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		{audit.ErrUnknownType, true, "upgrade the auditor"},
 		{os.ErrPermission, false, "cannot use its files"},
 	} {
-		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
+		// p is an auditor's server whose last audit of the country xa ended with c.failure.
 		p := &cosigning{Env: Env{Data: t.TempDir()}}
 		p.watched.isAuditor = true
 		p.watched.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
@@ -63,7 +62,8 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 	}
 }
 
-// The loop in docs/upgrading.md waits until no warning has the word "replaying", or names the operator's country.
+// The upgrade script in docs/upgrading.md relies on these texts: it waits until no warning contains "replaying" or names the
+// operator's country.
 func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true
@@ -88,7 +88,7 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 	}
 }
 
-// A rebuild can take hours, and no audit ends meanwhile. So /readyz and the metrics follow the auditor's activity.
+// A rebuild can take hours, during which no audit finishes. So /readyz and the metrics must reflect Progress.Activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
 	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true

@@ -1,7 +1,7 @@
-// Package cosigner runs a witness or an auditor as a server. It gives the packages witness and auditor their logs, from a trust
-// file or the root zone, keeps those current, and adds the checks for /readyz and the metrics.
+// Package cosigner runs a witness or an auditor as a server. It takes the list of logs from a trust file or the root zone, passes
+// it to the packages witness and auditor, and keeps it up to date. It also adds metrics and the checks for /readyz.
 //
-// Start at [OpenWitness]. audit.go follows one registry, and countries.go the root zone.
+// Start at [OpenWitness]. audit.go audits a single registry, and countries.go follows the root zone.
 package cosigner
 
 import (
@@ -23,13 +23,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Env is what a witness or an auditor needs from its caller.
+// Env holds the settings and dependencies of a witness or auditor server.
 type Env struct {
-	Data     string            // its directory
+	Data     string            // data directory
 	Cosigner *witness.Cosigner // nil for an auditor of one registry that does not cosign
-	Marker   server.Marker     // is written once it cosigns the log of a real country
+	Marker   server.Marker     // marker file, written once a non-test country's log is cosigned
 
-	// The logs come from TrustFile, or from Zone if that is nil. Zone needs no Dir.
+	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
 	TrustFile *pemfile.Watched[*proof.Trust]
 	Zone      federation.Config
 
@@ -38,18 +38,18 @@ type Env struct {
 	Metrics prometheus.Registerer
 }
 
-// cosigning is what a witness and an auditor share: the logs to cosign, and what is known of them.
+// cosigning is the state common to a witness and an auditor: the logs to cosign, and their status.
 type cosigning struct {
 	Env
-	trust   *proof.Trust          // the content of the trust file that is in use
-	refused atomic.Pointer[error] // why the file's new content is not in use
+	trust   *proof.Trust          // the trust file version currently in use
+	refused atomic.Pointer[error] // why the changed trust file was rejected
 
 	following *zoneWitness // nil with a trust file
 	watched   watchedLogs
-	budget    auditstore.Budget // of an auditor's states
+	budget    auditstore.Budget // shared by the auditor's state databases
 }
 
-// OpenWitness returns the server of a witness.
+// OpenWitness sets up a witness, and returns the server that runs it.
 func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	p := &cosigning{Env: env}
 	if env.TrustFile == nil {
@@ -65,7 +65,7 @@ func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	return parts, nil
 }
 
-// open opens the witness. c needs only Trust, Approve and Untrusted.
+// open opens the witness. The caller sets only Trust, Approve and OnUntrusted in c, and open fills in the rest.
 func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
 	c.Data = p.Data
 	c.Now = p.Now
@@ -81,7 +81,8 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }
 
-// tookUp records that the witness cosigns these logs, each of which has its directory by now.
+// recordLogs records that the witness cosigns the logs in trust, whose directories must already exist. It writes the marker file
+// if any log belongs to a non-test country.
 func (p *cosigning) tookUp(trust *proof.Trust) {
 	p.watched.setLogs(trust)
 	if p.Cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
@@ -89,7 +90,7 @@ func (p *cosigning) tookUp(trust *proof.Trust) {
 	}
 }
 
-// followTrust calls use with each new content of the trust file, until ctx ends. So a key rotation needs no restart.
+// followTrust calls use whenever the trust file changes, until ctx ends, so that a key rotation needs no restart.
 func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) error) {
 	timeutil.Every(ctx, time.Second, func() {
 		trust := p.TrustFile.Value()

@@ -18,16 +18,17 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// assignment returns the logs that are to be cosigned under the present zone, as a file for proof.ParseLogs.
-// key is the cosigner's own. What it starts runs in work, until ctx is done.
+// assignment is a function that returns the logs to cosign under the current zone, in the format of proof.ParseLogs. key is the
+// cosigner's public key. Any goroutines that it starts must run in work, and stop when ctx is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
-// witnessed is the assignment of a country's witness.
+// witnessed is the assignment for a country's witness: the logs of the countries that it witnesses.
 func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
 	return zone.Zone().Witnessed(key), nil
 }
 
-// OpenZoneAuditor returns the server that audits all countries of the root zone that have not left. env needs a Cosigner.
+// OpenZoneAuditor returns a server that audits every country in the root zone, except those that have left. env.Cosigner must be
+// set.
 func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	p := &cosigning{Env: env.Env}
 	p.watched.isAuditor = true
@@ -36,7 +37,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
-		a, _ := all.Load(country) // it was stored before its logs were assigned
+		a, _ := all.Load(country) // assign stores a country before returning its logs
 		return a.(*Audit).auditor.Audit(ctx, signed)
 	}
 
@@ -60,7 +61,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 				running.(*Audit).auditor.SetRegistry(trust, nodes)
 			} else {
 				p.watched.watch(c.Code, a.auditor.Progress)
-				work.Go(func() { _ = a.follow(ctx) }) // it reports its errors
+				work.Go(func() { _ = a.follow(ctx) }) // follow reports its own errors
 				work.Go(func() { a.reportRegularly(ctx) })
 			}
 			logs = append(logs, c.LogLines()...)
@@ -89,12 +90,12 @@ type zoneWitness struct {
 	witness  *witness.Witness
 	follower *federation.Follower
 	assign   assignment
-	assigned atomic.Pointer[federation.Zone] // nil until the first zone is taken up
-	unused   atomic.Bool                     // that zone gives the key no work, though it should
-	work     sync.WaitGroup                  // what assign has started
+	assigned atomic.Pointer[federation.Zone] // the zone in effect; nil until the first one is applied
+	unused   atomic.Bool                     // the zone unexpectedly assigns no logs to this key
+	work     sync.WaitGroup                  // goroutines started by assign
 }
 
-// underZone opens a witness whose logs come from the root zone. It ends if it cannot take them up.
+// underZone opens a witness whose logs come from the root zone. The server stops with an error if a zone cannot be applied.
 func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *server.Parts, err error) {
 	z := &zoneWitness{cosigning: p, assign: assign}
 	p.Zone.Dir = federation.Dir(filepath.Join(p.Data, "zone"))
@@ -116,7 +117,8 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 	return parts, nil
 }
 
-// start takes up the stored zone before the first request comes. It returns the function that follows the zone.
+// start applies the stored zone, so that it is in effect before the first request. It returns a function that keeps refreshing
+// the zone.
 func (z *zoneWitness) start(parent context.Context) (run func(context.Context) error) {
 	ctx, end := context.WithCancel(parent)
 	var failure error
@@ -143,7 +145,7 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 	}
 }
 
-// takeUp makes the witness cosign the logs of the present zone, if that is new.
+// applyZone updates the set of cosigned logs from the follower's zone, if the zone version has changed.
 func (z *zoneWitness) takeUp(ctx context.Context) error {
 	zone := z.follower.Zone()
 	before := z.assigned.Load()
@@ -170,13 +172,15 @@ func (z *zoneWitness) takeUp(ctx context.Context) error {
 
 const unusedKey = "the root zone has no log that this key is to cosign"
 
-// awaitsCountries reports whether key is the witness of the only country. It then has no work, and nothing is wrong.
+// awaitsCountries reports whether key is the witness of the zone's only country in service. Such a witness has no logs to cosign,
+// which is not a misconfiguration.
 func awaitsCountries(cs federation.Countries, key string) bool {
 	serving := slices.DeleteFunc(slices.Clone(cs.Countries), func(c federation.Country) bool { return !c.Serves() })
 	return len(serving) == 1 && serving[0].Cosigner.Key == key
 }
 
-// onceAssigned answers 503 until there is a zone. 404 would tell a log that nothing of it was cosigned.
+// onceAssigned wraps next to respond with 503 until a zone has been applied. A 404 would wrongly tell a registry that its log has
+// never been cosigned.
 func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if z.assigned.Load() == nil {
@@ -187,7 +191,7 @@ func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	})
 }
 
-// cosign has a witness cosign these logs from now on.
+// cosign sets the logs that w cosigns. logs is in the format of proof.ParseLogs, or nil for none.
 func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 	trust := new(proof.Trust)
 	if logs != nil {

@@ -11,11 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// reportLoss says once for each log that a restore has begun what it lacks of the log before. It follows a good audit.
+// reportLoss reports which entries a restore has lost, once for each log that began with a restore. Call it after a successful
+// audit.
 func (a *Audit) reportLoss(ctx context.Context) {
 	origin := a.auditor.Progress().Origin
-	_, epoch := proof.SplitOrigin(origin)
-	if epoch == 0 || origin == a.compared {
+	_, timeline := proof.SplitOrigin(origin)
+	if timeline == 0 || origin == a.compared {
 		return
 	}
 

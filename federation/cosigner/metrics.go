@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
-// Why an audit can fail.
+// The causes of a failed audit, as used in the metric label "cause".
 const (
 	unreachable  = "unreachable"
 	suspected    = "suspicion"
@@ -17,7 +17,7 @@ const (
 	ownFiles     = "files"
 )
 
-// causeOf returns why an audit has failed, or "".
+// causeOf maps an audit error to one of the causes above, and nil to "".
 func causeOf(err error) string {
 	switch {
 	case err == nil:
@@ -32,7 +32,7 @@ func causeOf(err error) string {
 	return ownFiles
 }
 
-// collect adds the metrics of the last audits. The label country is empty for an auditor of one registry.
+// collect adds metrics for the most recent audits. The label "country" is empty when auditing a single registry.
 func (r *watchedLogs) collect(s metric.Scrape) {
 	for code, a := range r.lastAudits() {
 		country := string(code)

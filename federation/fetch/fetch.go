@@ -23,8 +23,8 @@ func NewTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment})
 }
 
-// NewProxiedTransport is like NewTransport, but connects through the http or https proxy of HTTPS_PROXY, except to the
-// hosts in NO_PROXY. It still resolves each name and checks the IP address, and then asks the proxy for that address.
+// NewProxiedTransport is like NewTransport, but connects through the HTTP or HTTPS proxy named by HTTPS_PROXY, except to the
+// hosts in NO_PROXY. It still resolves and checks each host name itself, and passes only the IP address to the proxy.
 func NewProxiedTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true})
 }
@@ -60,13 +60,13 @@ func newDialer() *net.Dialer {
 	return d
 }
 
-// ErrNotHTTPS is the error of this package's transports for a URL with another scheme.
+// ErrNotHTTPS is returned by this package's transports for a URL whose scheme is not https.
 var ErrNotHTTPS = errors.New("the address must begin with https://")
 
 // httpsOnly is a transport that rejects all schemes but https.
 type httpsOnly struct{ next http.RoundTripper }
 
-// CloseIdleConnections is called by the method of http.Client with that name.
+// CloseIdleConnections lets http.Client.CloseIdleConnections reach the wrapped transport.
 func (t httpsOnly) CloseIdleConnections() { outbound.CloseIdle(t.next) }
 
 func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {

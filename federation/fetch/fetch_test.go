@@ -40,7 +40,8 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	d := newDialer()
 	allowed := errors.New("allowed; the test sends nothing")
 
-	// Abort every dial before it connects: with the guard's error, or else with allowed.
+	// Abort every dial before it connects. It fails with the guard's error, or with the sentinel allowed if the guard accepts the
+	// address.
 	guard := d.Control
 	d.Timeout = time.Minute
 

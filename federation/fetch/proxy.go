@@ -81,7 +81,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		if err != nil {
 			return nil, err
 		}
-		if err := r.direct.Control(networkOf(remote.Addr()), target, nil); err != nil { // as for a direct connection
+		if err := r.direct.Control(networkOf(remote.Addr()), target, nil); err != nil { // the same check as for a direct connection
 			return nil, err
 		}
 
@@ -93,7 +93,8 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	})
 }
 
-// tunnelConn names the far end of a tunnel as its peer, so that outbound.Failover blames that address and not the proxy's.
+// tunnelConn reports the tunnel's target as its RemoteAddr, so that outbound.Failover attributes failures to the target instead
+// of the proxy.
 type tunnelConn struct {
 	net.Conn
 	remote net.Addr
@@ -149,7 +150,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 
 // connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. user has the proxy's credentials, or is nil.
 func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target string) error {
-	// Authorize turns the URL's credentials into an Authorization header. A proxy expects them under another name.
+	// Authorize turns the URL's credentials into an Authorization header, but a proxy expects them in Proxy-Authorization.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
 	outbound.Authorize(req)
 	req.Header = http.Header{"Proxy-Authorization": req.Header["Authorization"]}
@@ -157,7 +158,7 @@ func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target stri
 		return err
 	}
 
-	// The buffered reader cannot swallow data of the tunnel, because in TLS the client sends first.
+	// The buffered reader cannot consume tunnelled data, because in TLS the client sends first.
 	const maxResponseBytes = 64 << 10
 	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxResponseBytes)), req)
 	if err != nil {

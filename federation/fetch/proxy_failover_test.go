@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// When a host has several addresses, the transport skips one that hangs, and avoids one that has answered 503 before. The
-// second case relies on the 503 of the first. The test replaces outbound.Lookup, so it does not run in parallel.
+// When a host has several addresses, the transport skips an address that hangs, and avoids one that has responded with 503. The
+// second case relies on the first case's 503. The test replaces outbound.Lookup, so it does not run in parallel.
 func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 	serve := func(status int) string {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
@@ -65,7 +65,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 
 	for _, step := range cases {
 		addresses = step.addresses
-		answer, err := client.Get("https://example.com/") // the name in the certificate of httptest
+		answer, err := client.Get("https://example.com/") // httptest's certificate covers this name
 		if err != nil {
 			t.Fatalf("%s: %v", step.name, err)
 		}

@@ -45,7 +45,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 
-	const public = "93.184.215.14" // only named to the test's proxy
+	const public = "93.184.215.14" // never dialled; only sent to the test proxy
 	cases := map[string]struct {
 		proxied                                 bool
 		address, password, wantConnect, wantErr string
@@ -96,7 +96,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			})}
 			defer client.CloseIdleConnections()
 
-			res, err := client.Get("https://example.com/") // the name in the certificate of httptest
+			res, err := client.Get("https://example.com/") // httptest's certificate covers this name
 			if err == nil {
 				res.Body.Close()
 			}

@@ -28,42 +28,42 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Env is what a keeper needs from its caller.
+// Env holds the settings and dependencies of a keeper.
 type Env struct {
-	Dir  federation.Dir // the published zone
-	Root []byte         // its first root file
-	Data string         // the keeper's own directory
+	Dir  federation.Dir // the directory from which the zone is published
+	Root []byte         // the zone's first root file
+	Data string         // the keeper's data directory
 	Key  jws.Signer     // the online key
-	Once bool           // sign once, and ask no registry
+	Once bool           // sign once and exit, without querying any registry
 
-	Direct, Guarded http.RoundTripper // to the endpoints of a test zone, and of a real one; unused with Once
+	Direct, Guarded http.RoundTripper // for test and production zones' endpoints; unused with Once
 
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
 }
 
-// CopyDir returns where a keeper with this Env.Data has its own copy of the zone.
+// ZoneCopyDir returns the directory under data (Env.Data) in which a keeper stores its private copy of the zone.
 func CopyDir(data string) string { return filepath.Join(data, "followed") }
 
 type keeper struct {
 	Env
-	memory  *federation.Follower  // its own copy of the zone
-	failure atomic.Pointer[error] // of the last signing
+	memory  *federation.Follower  // the keeper's private copy of the zone, used to detect rollbacks
+	failure atomic.Pointer[error] // result of the last attempt to sign
 
-	asked      time.Time   // when it last asked the zone's endpoints
-	unanswered bool        // none of them has served a zone then
-	newer      *servedZone // what an endpoint has served, until it is in Dir
+	asked      time.Time   // when the zone's endpoints were last queried
+	unanswered bool        // no endpoint served a valid zone in that query
+	newer      *servedZone // a newer zone from an endpoint, not yet written to Dir
 }
 
 const (
 	keepEvery = time.Hour
-	askEvery  = time.Minute     // the zone's endpoints, for a newer zone
-	lookEvery = 5 * time.Second // for what was published, and after a failure
+	askEvery  = time.Minute     // how often to query the zone's endpoints for a newer zone
+	lookEvery = 5 * time.Second // how often to check Dir for changes, and to retry after a failure
 )
 
-// Open signs for the first time, and returns the server. A key that is not the online key ends the keeper, and so does a
-// directory that it may not write to. Other failures are tried again.
+// Open signs the zone once, and returns the keeper's server. It fails if Env.Key is not the zone's online key, or if it lacks
+// permission to write a directory. After other errors, the server retries.
 func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 	k := &keeper{Env: env}
 	copied := federation.Dir(CopyDir(k.Data))
@@ -87,7 +87,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 			k.askEndpoints(ctx)
 		}
 		if k.due(ctx) && ctx.Err() == nil {
-			_ = k.sign(ctx) // it is logged, and tried again
+			_ = k.sign(ctx) // sign logs the error, and the next tick retries
 		}
 	}
 	return &server.Parts{Public: k.handler(), Checks: k.checks,
@@ -99,11 +99,11 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}}, nil
 }
 
-// askEndpoints looks for a zone that is newer than the one in the directory. The next signing takes it.
+// askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to sign installs it.
 func (k *keeper) askEndpoints(ctx context.Context) {
 	k.asked = k.Now()
 	own, err := board.Published(k.Dir, k.Root)
-	if err != nil { // the signing reports it
+	if err != nil { // sign reports this error
 		return
 	}
 
@@ -116,7 +116,7 @@ func (k *keeper) askEndpoints(ctx context.Context) {
 		k.newer = newer
 	}
 
-	// This stays out of /readyz, because the keeper runs before the registries on the first day.
+	// Only log this, and leave it out of /readyz: when a network is first set up, the keeper runs before any registry.
 	if err != nil && !k.unanswered && ctx.Err() == nil {
 		k.Log.Warn("no registry has served a root zone that verifies, so the keeper cannot tell whether its own is the newest: "+
 			"if the registries run, check the settings ca and proxy-all", "error", err)
@@ -139,7 +139,7 @@ func (k *keeper) takeNewer() error {
 	return nil
 }
 
-// due takes up what was published, and reports whether it is time to sign.
+// due refreshes the keeper's private copy from Dir, and reports whether it is time to sign.
 func (k *keeper) due(ctx context.Context) bool {
 	if k.memory.RefreshFrom(ctx, k.Dir) != nil || *k.failure.Load() != nil || k.newer != nil {
 		return true
@@ -184,7 +184,7 @@ func (k *keeper) handler() http.Handler {
 		default:
 			defer f.Close()
 			w.Header().Set("Content-Type", wire.TypeJSON)
-			_, _ = io.Copy(w, f) // a follower notices a file that is cut short
+			_, _ = io.Copy(w, f) // clients detect a truncated file
 		}
 	})
 	return mux

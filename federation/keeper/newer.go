@@ -17,13 +17,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A keeper that is rebuilt from an old copy of its directory has lost the board's later decisions, and its memory of them too.
-// Clients would refuse what it signs. Every node serves the zone that it follows, so the keeper takes a newer one from there.
+// A keeper that is rebuilt from an old copy of its directory lacks the board's later changes, and has also lost the private copy
+// that would reveal this. Clients would reject what it signs. Every registry node serves the zone that it follows, so the keeper
+// fetches a newer zone from the nodes.
 
-// maxEndpointsAsked limits one round of questions. Nearly all nodes have the newest zone, so a random few are enough.
+// maxEndpointsAsked limits how many endpoints are queried at a time. Nearly all nodes have the newest zone, so a small random
+// sample is enough.
 const maxEndpointsAsked = 8
 
-// servedZone is a verified zone that a node serves. As a Source, it keeps the files that are read through it.
+// servedZone is a verified zone fetched from a node. It also implements federation.Source, and records the files that are read
+// through it.
 type servedZone struct {
 	*federation.Zone
 	url   string
@@ -40,8 +43,8 @@ func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(bytes.NewReader(text)), nil
 }
 
-// findNewerZone returns the newest zone after own that a few of its endpoints serve, or nil. root is the pinned root. It fails if
-// it has asked endpoints, and none has served a zone that verifies.
+// findNewerZone queries a few of the endpoints listed in own, and returns the newest zone that they serve, or nil if none is
+// newer than own. root is the pinned root. It fails if endpoints were queried and none served a valid zone.
 func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, transport http.RoundTripper) (newest *servedZone, _ error) {
 	var urls []string
 	for _, c := range own.Countries.Countries {
@@ -74,7 +77,8 @@ func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, trans
 	return newest, nil
 }
 
-// fetchServedZone verifies the zone at a node. That zone may have expired while no keeper ran.
+// fetchServedZone fetches and verifies the zone that a node serves. It ignores expiry, because the zone may have expired while no
+// keeper was running.
 func fetchServedZone(ctx context.Context, root []byte, url string, transport http.RoundTripper) (*servedZone, error) {
 	z := &servedZone{url: url, from: federation.SourceAt(strings.TrimSuffix(url, "/")+wire.PathZone, transport)}
 	roots, err := federation.Roots(ctx, root, z.from)
@@ -91,7 +95,7 @@ func fetchServedZone(ctx context.Context, root []byte, url string, transport htt
 	return z, nil
 }
 
-// writeTo puts z in the place of an older zone. It does nothing if the directory has caught up meanwhile.
+// writeTo replaces the older zone in dir with z. It does nothing if dir already has a zone that is at least as new.
 func (z *servedZone) writeTo(dir federation.Dir) error {
 	unlock, err := dir.Lock(0o755)
 	if err != nil {

@@ -68,9 +68,9 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 	return "— " + c.verifier.Name() + " " + base64.StdEncoding.EncodeToString(raw) + "\n", nil
 }
 
-// checkKeyNotReused returns an error if the trust file, the list of known logs and witnesses, has c's key under another
-// name. A cosignature does not cover the key's name, so anybody can relabel it. If one key served both a witness and an
-// auditor, which also checks the log's entries, the witness's cosignature could be presented as the auditor's.
+// checkKeyNotReused returns an error if the trust file lists c's key under another name. A cosignature does not cover the key's
+// name, so anybody can relabel it. If a witness and an auditor shared a key, the witness's cosignature could be presented as the
+// auditor's, which vouches for more.
 func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {

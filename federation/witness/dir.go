@@ -26,15 +26,15 @@ func MakeDir(data, origin string) (Dir, error) {
 // File returns the path of a file in d.
 func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
 
-// Evidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
+// FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
 func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
 	path = d.File(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil
 }
 
-// Keep durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
-// first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. Keep is safe for
+// SaveEvidence durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
+// first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. SaveEvidence is safe for
 // concurrent use.
 func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
 	path, kept := d.Evidence(e.Claim)

@@ -20,8 +20,8 @@ import (
 // This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and
 // root hash), and the witness cosigns each one that extends the previous one. A log is identified by its origin, its name.
 
-// statuses maps kinds of errors to the API's HTTP statuses. Status 409, with which the witness tells the log what size it
-// has last cosigned, has its own error type, wire.WitnessSize.
+// statuses maps error kinds to HTTP statuses. Status 409, which tells the log the size that the witness last cosigned, has its
+// own error type, wire.WitnessSize.
 var statuses = map[registry.Kind]int{
 	registry.Invalid:      http.StatusBadRequest,
 	registry.Forbidden:    http.StatusForbidden,
@@ -95,7 +95,8 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 
 // latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
 func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
-	// The path holds the SHA-256 of the origin. Note, the checkpoint's signed text, is empty before the first cosignature.
+	// The URL path contains the SHA-256 of the origin. The Note field (the signed checkpoint) is empty until the first
+	// cosignature.
 	if l := w.trusted.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
 		return l.last.Load().Note, nil
 	}

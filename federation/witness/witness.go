@@ -7,7 +7,7 @@
 //
 //	checkpoint      the last cosigned checkpoint, with the signatures of log and witness
 //	fork.evidence   two checkpoints that contradict each other, for package audit
-//	unproved        the last checkpoint that came with an invalid proof, and the cosigned one at that time
+//	unproved        the last checkpoint submitted with an invalid proof, and the checkpoint that it claimed to extend
 //
 // A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
 // again with a new key. Start reading at Witness.Add; http.go has the HTTP API.
@@ -36,7 +36,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config configures a Witness. All fields except Untrusted and Approve are required.
+// Config configures a Witness. All fields except OnUntrusted and Approve are required.
 type Config struct {
 	Data     string       // directory; only one Witness at a time may use it
 	Trust    *proof.Trust // lists the logs to cosign; SetTrust replaces it
@@ -44,7 +44,7 @@ type Config struct {
 	Now      func() time.Time
 	Log      *slog.Logger
 
-	// Untrusted is called when a checkpoint has an unknown origin or key. It must not block.
+	// OnUntrusted, if set, is called when a checkpoint has an unknown origin or key. It must not block.
 	Untrusted func()
 
 	// Approve is called before a checkpoint is cosigned, and can refuse it. An error of kind Unverifiable means that the
@@ -52,7 +52,7 @@ type Config struct {
 	Approve func(ctx context.Context, signed string) error
 }
 
-// Witness is a running witness. It is safe for concurrent use.
+// Witness cosigns the checkpoints of a set of trusted logs. It is safe for concurrent use.
 type Witness struct {
 	config  Config
 	trusted atomic.Pointer[logSet]
@@ -61,7 +61,7 @@ type Witness struct {
 // logSet is the set of logs that the witness cosigns. It is immutable; SetTrust replaces it.
 type logSet struct {
 	trust *proof.Trust
-	logs  map[string]*logState // by wire.OriginHash; a log stays when it is no longer trusted
+	logs  map[string]*logState // keyed by wire.OriginHash; includes logs that have left the trust file
 }
 
 // logState is the witness's state for one log.
@@ -79,8 +79,9 @@ type logState struct {
 
 const checkpointFile = "checkpoint"
 
-// refreshInterval is how often a checkpoint of unchanged size is stored with a new cosignature. Monitors read the stored one,
-// and would otherwise take an idle log for a stale one. Anybody can replay a checkpoint, so not every request may cause a write.
+// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
+// checkpoint, and would otherwise mistake an idle log for a stale one. The rate is limited because anybody can replay a
+// checkpoint.
 const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
@@ -151,8 +152,8 @@ func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error)
 	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
 }
 
-// errNotCosigned is the error for a stored checkpoint without the witness's cosignature. An auditor can do without the file,
-// because it compares each checkpoint with its own copy of the log.
+// errNotCosigned returns the error for a stored checkpoint that lacks this witness's cosignature. An auditor is advised to delete
+// the file, which is safe because it also compares each checkpoint with its own copy of the log.
 func (w *Witness) errNotCosigned(path, origin string) error {
 	if w.config.Approve == nil {
 		return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
@@ -167,11 +168,11 @@ func (w *Witness) errNotCosigned(path, origin string) error {
 		path, origin, filepath.Join(w.config.Data, "*", checkpointFile))
 }
 
-// Add cosigns a checkpoint that extends the last one of its log. It stores the checkpoint durably, and then returns the
-// cosignature's line.
+// Add cosigns a checkpoint that extends the last cosigned checkpoint of its log. It stores the checkpoint durably, and then
+// returns the cosignature line.
 //
-// The error is a wire.WitnessSize if the request's old size is not the witness's. Its kind is Invalid if the old size is
-// above the new one, and Unverifiable if the consistency proof fails. Errors of proof.Trust.Open and Config.Approve are
+// The error is a wire.WitnessSize if the request's old size differs from the last cosigned size. Its kind is Invalid if the old
+// size exceeds the new size, and Unverifiable if the consistency proof fails. Errors from proof.Trust.Open and Config.Approve are
 // passed on.
 func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
@@ -206,8 +207,8 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 	return line, nil
 }
 
-// checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there. In the
-// request a, Old is the size that the log believes last to have, and ConsistencyProof leads from that size to c.
+// checkConsistency checks that c extends last, with the checks of C2SP tlog-witness in the specified order. a.Old is the size
+// that the log believes last to have, and a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -253,8 +254,8 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 		return
 	}
 
-	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
-	// and the root is not that of last, then the log has signed two histories.
+	// Compute the root hash at last.Size that the request's proof implies. If the proof is valid for that root, and the root
+	// differs from last.Root, then the log has signed two different histories.
 	claimed := proof.Prefix{
 		Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof,
 	}

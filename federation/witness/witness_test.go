@@ -34,7 +34,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+// mustSucceed panics if a setup step fails. For steps that return a value, use rogue.Must.
 func mustSucceed(err error) {
 	if err != nil {
 		panic(err)
@@ -55,7 +55,7 @@ func (w *Witness) do(method, path string, body []byte) *httptest.ResponseRecorde
 	return out
 }
 
-// post sends an add-checkpoint request, and requires the status.
+// post sends an add-checkpoint request, and fails the test unless the response has the given status.
 func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.ResponseRecorder {
 	t.Helper()
 	out := w.do(http.MethodPost, wire.PathAddCheckpoint, body)
@@ -65,8 +65,8 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 	return out
 }
 
-// In each case, a witness that has cosigned the checkpoint named first gets one more request. Request(n) builds a request
-// with a consistency proof from the old size n. A refusal must leave the witness's checkpoint unchanged.
+// In each case, the witness has already cosigned one checkpoint (the variable first), and receives one more request. Request(n)
+// builds a request with a consistency proof from the old size n. A rejected request must leave the stored checkpoint unchanged.
 func TestAddCheckpointStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -85,7 +85,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		body     []byte
 		status   int
-		evidence string // the file that the witness stores beside its checkpoint
+		evidence string // name of the file that the witness must write next to its checkpoint
 	}{
 		"a larger log":             {[]byte(good), 200, ""},
 		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
@@ -104,12 +104,13 @@ func TestAddCheckpointStatuses(t *testing.T) {
 		"another key":       {rogue.New().Seal().Request(0).Bytes(), 403, ""},
 		"a wrong signature": {changed(hash, first.Root.String()+"\n"), 403, ""},
 		"an unknown origin": {changed("\n\n", "\n\nother."), 404, ""},
-		// If the old size is not the witness's, it answers 409 with its own size.
+		// If the old size differs from the last cosigned size, the witness responds with 409 and that size.
 		"old is 0":            {next.Request(0).Bytes(), 409, ""},
 		"old is too large":    {next.Request(next.Size).Bytes(), 409, ""},
 		"an older checkpoint": {older.Request(older.Size).Bytes(), 409, ""},
 		"an endless body":     {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
-		// A signed checkpoint that does not extend the witness's is stored, as evidence if it proves a fork.
+		// A signed checkpoint that does not extend the cosigned one is saved: in fork.evidence if it proves a fork, and otherwise
+		// in unproved.
 		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
 		"another root":           {sameSizeFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
 		"another root, old is 0": {sameSizeFork.Request(0).Bytes(), 409, "fork.evidence"},
@@ -157,7 +158,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	}
 }
 
-// The witness also serves logs that are not registries: with any origin, and with extension lines in their checkpoints.
+// The witness also cosigns logs that are not registries. They may have any origin, and extension lines in their checkpoints.
 func TestWitnessCosignsGenericLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -183,7 +184,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	}
 }
 
-// A log may sign with any key type of C2SP tlog-checkpoint. The other logs in the trust file are cosigned as before.
+// A log may sign with any key type of C2SP tlog-checkpoint, without affecting the other logs in the trust file.
 func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
 	t.Parallel()
 	const origin = "other.example/log"
@@ -216,7 +217,7 @@ func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
 	}
 }
 
-// Monitors see a recent cosignature of an idle log, but a replayed checkpoint does not cause a write each time.
+// The stored cosignature of an idle log is refreshed for monitors, but replaying a checkpoint does not cause a write each time.
 func TestIdleLogGetsFreshStoredCosignature(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -278,7 +279,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	}
 }
 
-// A witness gives out a cosignature only after it has stored the checkpoint, and does not start if that file is damaged.
+// A witness returns a cosignature only after it has stored the checkpoint, and fails to start if the stored file is damaged.
 func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -319,7 +320,7 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	}
 }
 
-// No bytes around an honest checkpoint may cause a server error, or make the witness accuse the log of a fork.
+// Arbitrary bytes before or after an honest checkpoint must not cause a server error, or make the witness report a fork.
 func FuzzAddCheckpoint(f *testing.F) {
 	r := rogue.New()
 	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()
@@ -334,7 +335,8 @@ func FuzzAddCheckpoint(f *testing.F) {
 	})
 }
 
-// BenchmarkCosign measures a cosignature over HTTP, in turn with a bare write and fsync of as many bytes.
+// BenchmarkCosign measures the latency of a cosignature over HTTP. As a baseline, it alternates with a plain write and fsync of
+// the same size.
 func BenchmarkCosign(b *testing.B) {
 	r := rogue.New()
 	config := configFor(b, r)

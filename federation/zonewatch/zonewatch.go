@@ -1,5 +1,5 @@
-// Package zonewatch tells the operator of a server about the root zone that the server follows: in its log, in
-// its metrics, and in its checks.
+// Package zonewatch reports the status of the root zone that a server follows, in the server log, the metrics and the readiness
+// checks.
 package zonewatch
 
 import (
@@ -20,10 +20,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Reporter returns a function for Follower.Run. It logs what has changed with a refresh, and once an hour what
-// is about to expire. It is not safe for concurrent use.
+// RefreshLogger returns a report callback for Follower.Run. The callback logs changes of the zone version and of the refresh
+// status, and logs any warnings at most once an hour. It is not safe for concurrent use.
 func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
-	var ( // what the operator was told last
+	var ( // the state that was last logged
 		version   registry.ZoneVersion
 		failure   bool
 		copyFails bool
@@ -56,7 +56,7 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 	}
 }
 
-// Checks returns the checks of the zone's expiry and of its sources, in this order. f is nil if the server has no zone.
+// Checks returns two readiness checks: the zone's expiry, and then its sources. f is nil if the server follows no zone.
 func Checks(f *federation.Follower, now time.Time) readiness.List {
 	var expiry, sources []string
 	if f != nil {
@@ -69,7 +69,8 @@ func Checks(f *federation.Follower, now time.Time) readiness.List {
 	return readiness.List{readiness.Warn.Texts("zone-expiry", expiry...), readiness.Warn.Texts("zone-sources", sources...)}
 }
 
-// RefreshWarnings returns what is wrong with the zone's sources, and with the server's own copy. It names no host or path.
+// RefreshWarnings returns a message for each problem with the zone's sources or the server's local copy. The messages contain no
+// host names or paths.
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
@@ -78,7 +79,7 @@ func RefreshWarnings(f *federation.Follower) []string {
 	return warnings
 }
 
-// WithCause adds RefreshWarnings to err, which says that the zone is missing or has expired.
+// WithRefreshWarnings appends the result of RefreshWarnings to err, an error about a missing or expired zone.
 func WithCause(f *federation.Follower, err error) error {
 	for _, warning := range RefreshWarnings(f) {
 		err = fmt.Errorf("%w; %s", err, warning)
@@ -102,10 +103,11 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 	return warnings
 }
 
-// Metrics returns the metrics of the zone. Each has one value for each signed file, under the label role.
+// Metrics returns a collector for the zone's metrics. Each metric has one value per signed file, distinguished by the label
+// "role".
 func Metrics(f *federation.Follower) metric.Func {
 	return func(s metric.Scrape) {
-		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // it has expired long ago
+		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // without a zone, report it as expired
 		if zone := f.Zone(); zone != nil {
 			roles = zone.Roles[:]
 		}
@@ -118,7 +120,8 @@ func Metrics(f *federation.Follower) metric.Func {
 	}
 }
 
-// Open loads the copy of the root zone below a server's data directory, and registers its metrics. It makes no request.
+// Open returns a Follower with the zone loaded from its local copy in the server's data directory, and registers its metrics. It
+// makes no network request.
 func Open(c federation.Config, data string, metrics prometheus.Registerer) (*federation.Follower, error) {
 	c.Dir = federation.Dir(filepath.Join(data, "zone"))
 	f, err := federation.NewFollower(c)

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// serve returns a client of a server in memory, which begins to listen after startsIn.
+// serve starts an in-memory server that accepts connections only after startsIn, and returns a client for it.
 func serve(t *testing.T, startsIn time.Duration, handler http.Handler) Client {
 	starts := time.Now().Add(startsIn)
 	dial := outbound.Dial
@@ -87,13 +87,14 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 	}
 }
 
-// Each refusal is read in both forms: as a problem document, and as the text of a listener's own limits.
+// Each error is sent in both forms: as a problem document, and as plain text, which the listener uses when it enforces its own
+// limits.
 func TestRefusalReachesEveryClient(t *testing.T) {
 	for _, c := range []struct {
 		err         error
 		status      int
 		text        string
-		kind, plain registry.Kind // Internal: none
+		kind, plain registry.Kind // the kind expected for each form; Internal means none
 	}{
 		{registry.Errorf(registry.Conflict, "held"), 409, "held", registry.Conflict, registry.Internal},
 		{grant.Errorf(vault.Invalid, "bad path"), 400, "bad path", registry.Invalid, registry.Invalid},

@@ -31,14 +31,14 @@ func check(t *testing.T, err error) {
 
 func fifthOfJanuary() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
 
-// envWith returns an Env that writes one message at a time to messages.
+// envWith returns an Env whose Say writes to messages, and is safe for concurrent use.
 func envWith(now func() time.Time, messages io.Writer) Env {
 	return Env{Now: now, Say: log.New(messages, "", 0).Printf}
 }
 
 var quiet = envWith(time.Now, io.Discard)
 
-// save makes a backup, by default on the fifth day of 2026.
+// save makes a backup. Unless output has its own clock, the date is 5 January 2026.
 func save(output Output, from Source) error {
 	if output.Now == nil {
 		output.Env = envWith(fifthOfJanuary, io.Discard)
@@ -61,7 +61,7 @@ func sourceOf(content []byte, condition Condition, failure error) Source {
 	})
 }
 
-// sourceWith returns a fake server that announces all of a result but its condition, as a gate does.
+// sourceWith returns a fake server that announces result in advance, except for its Condition, as a gate does.
 func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 	stream := Stream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good
@@ -71,7 +71,7 @@ func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 	}
 }
 
-// recordFiles gives a source the manifest of a node. As there, a full backup and a change file may be recorded at the same time.
+// recordFiles gives from an in-memory manifest. As on a real node, a full backup and a change file may be recorded concurrently.
 func recordFiles(from *ChangeSource) {
 	var mu sync.Mutex
 	sizes := lastbackup.Sizes{}
@@ -122,10 +122,10 @@ func readBack(t *testing.T, backup []byte, identity age.Identity) ([]byte, error
 	return io.ReadAll(r)
 }
 
-// --keep N keeps the newest N good backups, and a bad backup never displaces a good one. Each case makes a backup on day 5.
-// before and after list the days of the backups in the directory, each with its condition unless that is good.
+// --keep N keeps the newest N good backups, and a bad backup never causes a good one to be deleted. Each case makes a backup on
+// day 5. before and after list the days of the backups in the directory, each with its condition unless that is good.
 func TestRetention(t *testing.T) {
-	// pathsOf turns days with their conditions into paths, and adds files that are not of the series.
+	// pathsOf converts a list of days and conditions into paths, and adds unrelated files that retention must not touch.
 	pathsOf := func(dir, days string) (paths []string) {
 		names := []string{"a-20250101T000000Z.backup.saved", "a-b-20250101T000000Z.backup", "b-a-20250101T000000Z.backup", "a.backup"}
 		for day := range strings.FieldsSeq(days) {
@@ -142,7 +142,7 @@ func TestRetention(t *testing.T) {
 		before, after string
 		condition     Condition
 		failure       error
-		reported      bool // the server is told of the backup
+		reported      bool // whether the backup must be reported to the server
 	}{
 		"good":     {keep: 2, before: "1 2 3", after: "3 5", condition: Good, reported: true},
 		"keep all": {keep: 0, before: "1 2", after: "1 2 5", condition: Good, reported: true},
@@ -215,7 +215,8 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// A backup that fails while it is piped cannot be deleted, so its encryption must stay unfinished for a reader to notice.
+// A failed backup that was written to a pipe cannot be deleted, so its encryption must stay unfinished, which makes decryption
+// fail.
 func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
 	identity := newIdentity(t)
 
@@ -225,7 +226,7 @@ func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
 		t.Fatal("a backup that fails its check succeeds")
 	}
 
-	for _, length := range []int{50, 170, 1000, piped.Len()} { // in the header, the nonce and a chunk, and after a chunk
+	for _, length := range []int{50, 170, 1000, piped.Len()} { // cut in the header, the nonce and a chunk, and after a chunk
 		_, err := readBack(t, piped.Bytes()[:length], identity)
 		if err == nil || !strings.Contains(err.Error(), "damaged or cut off") {
 			t.Errorf("the first %d bytes: %v: expected that they are cut off", length, err)

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// bucket is a store in an S3 bucket. It never deletes a version, so it works under Object Lock.
+// bucket implements store on an S3 bucket. It never deletes an object version, so it works under Object Lock.
 type bucket struct {
 	client *s3.Client
 	name   string
@@ -68,17 +68,16 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 
 	refusal := b.explain("ListBucketVersions", "", err)
 	files, err = b.list(ctx, prefix, "")
-	if err == nil && status != http.StatusNotImplemented { // such a server keeps no versions
+	if err == nil && status != http.StatusNotImplemented { // 501 means that the service has no versioning
 		b.env.Say("WARNING: files that were deleted or overwritten go unnoticed, because %v", refusal)
 	}
 	return files, err
 }
 
-// listWith returns the oldest listed version of each object. S3 lists the newest first.
+// listWith returns the oldest listed version of each object. S3 lists an object's versions newest first.
 //
-// After a failure, the listing resumes at the last object seen, because its older versions may be on the failed
-// page. Subfolders also count as progress. S3 lists them after all objects of their page, so resuming after one
-// skips no object.
+// After a failure, the listing resumes at the last object seen, because its older versions may be on the failed page. It can also
+// resume after a subfolder. That skips no object, because S3 lists subfolders after all objects of their page.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}
@@ -114,7 +113,7 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 			}
 			files = append(files, f)
 		}
-		return ctx.Err() // a cancelled listing ends without an error of its own
+		return ctx.Err() // the iterator ends silently when cancelled
 	})
 	return files, err
 }
@@ -133,7 +132,8 @@ func (b *bucket) remove(ctx context.Context, name string) error {
 	return b.explain("DeleteObject", name, err)
 }
 
-// explain describes the failure of a request for a file. action is the name of the permission that the request needs.
+// explain turns a failed request for a file into an error with advice for the operator. action is the S3 permission that the
+// request needs.
 func (b *bucket) explain(action, name string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
@@ -147,7 +147,7 @@ func (b *bucket) explain(action, name string, err error) error {
 		return registry.Errorf(registry.Unavailable, "%s", failed)
 	case unknownAuthority:
 		return fmt.Errorf("%s. If a private authority has signed that certificate, name the authority's file in the setting backup-ca", failed)
-	case code == minio.AccessDenied: // also for a spending cap, a lock or a key of the service
+	case code == minio.AccessDenied: // also caused by a spending cap, an object lock or a server-side key
 		return fmt.Errorf("%s. If access is denied for no other reason, give the credentials the permission s3:%s", failed, action)
 	case code == minio.NoSuchBucket:
 		return fmt.Errorf("%s. The bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)

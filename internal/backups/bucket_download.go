@@ -20,7 +20,7 @@ type download struct {
 	file   File
 	began  time.Time
 	offset int64
-	probes int // how many times a substitute (a file that can be read instead of this one) was probed; selects the next one
+	probes int // number of calls to probeSubstitute, which cycles through file.substitutes
 
 	body   io.ReadCloser      // the response body of the current request, or nil
 	start  int64              // the offset at which the current request started
@@ -32,20 +32,20 @@ func (b *bucket) open(ctx context.Context, f File) (io.ReadCloser, error) {
 	return &download{ctx: ctx, cancel: cancel, bucket: b, file: f, began: time.Now()}, nil
 }
 
-// Close may be called during a Read.
+// Close cancels the download. It may be called concurrently with Read.
 func (d *download) Close() error {
 	d.cancel()
 	return nil
 }
 
-// Read retries while the bucket is unavailable. However, a service returns the same errors for a corrupt object as for
-// overload. So if a substitute is readable and this file still fails, Read gives up on the file.
+// Read retries while the bucket is unavailable. However, a service returns the same errors for a corrupt object as for overload.
+// So if a substitute (see File.WithSubstitutes) is readable and this file still fails, Read gives up on this file.
 func (d *download) Read(p []byte) (int, error) {
 	if d.offset >= d.file.Size {
 		return 0, io.EOF
 	}
 
-	// A substitute must be read from the start, so first wait for about as long as this download has already taken.
+	// Switching to a substitute loses the progress so far, so first retry for about as long as this download has already taken.
 	grace := min(max(time.Since(d.began), 2*minPause), d.bucket.retryFor/2)
 	wait := outage{bucket: d.bucket}
 	substituteWorks := false

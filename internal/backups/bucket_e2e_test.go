@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// bucketFixture is a real S3 server behind a proxy, which counts requests and can cut downloads.
+// bucketFixture is a real S3 server behind a proxy that counts requests and can cut downloads short.
 type bucketFixture struct {
 	t        *testing.T
 	location string
@@ -36,7 +36,7 @@ type bucketFixture struct {
 	said     strings.Builder
 
 	requests atomic.Int64
-	cutAfter atomic.Int64 // bytes of each response, unless 0
+	cutAfter atomic.Int64 // cut each response after this many bytes; 0: never
 }
 
 func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
@@ -105,7 +105,7 @@ func (f *bucketFixture) expectMessage(text string) {
 	}
 }
 
-// The backup has more parts than the window, so buffers are used again.
+// The backup is larger than uploadWindow, so part buffers are reused.
 func TestLargeBackupInBucket(t *testing.T) {
 	content := make([]byte, uploadWindow+3*minPartSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
@@ -114,7 +114,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newBucketFixture(t, start(t))
 
-			// A backup that fails its check leaves neither an object nor parts.
+			// A backup that fails verification leaves neither an object nor uploaded parts.
 			failure := errors.New("the checksum is wrong")
 			if err := f.save(sourceOf(content[:2*minPartSize], Good, failure)); !errors.Is(err, failure) {
 				t.Fatalf("got %v: expected the source's failure", err)
@@ -124,7 +124,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 				t.Errorf("uploads %v, %v, backups %v: expected none", left.Uploads, err, f.backups())
 			}
 
-			// A mark that is known only at the end is kept, and a download survives broken connections.
+			// A condition that is known only after the upload is still recorded, and a download survives broken connections.
 			check(t, f.save(sourceOf(content, Damaged, nil)))
 			stored := f.backups()
 			if len(stored) != 1 || stored[0].Condition != Damaged {
@@ -133,7 +133,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 			f.cutAfter.Store(20 << 20)
 			f.expectContent(stored[0], content)
 
-			// The server hears of a backup only once the bucket has it. The mark expires with its backup.
+			// A backup is reported to the server only once it is in the bucket. A companion file expires with its backup.
 			atReport := 0
 			from := sourceOf([]byte("rows"), Good, nil)
 			from.Report = func() error {

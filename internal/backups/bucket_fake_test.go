@@ -96,7 +96,7 @@ func TestPartsOfAnUploadHaveOneSize(t *testing.T) {
 	defer file.discard()
 	u := file.(*upload)
 	check(t, u.begin())
-	u.number = s3.MaxParts - 1 // as if the earlier parts had been sent
+	u.number = s3.MaxParts - 1 // pretend that the earlier parts have been sent
 
 	size := partSize(expected)
 	_, err = file.Write(make([]byte, 2*size+1))
@@ -109,7 +109,7 @@ func TestPartsOfAnUploadHaveOneSize(t *testing.T) {
 	}
 }
 
-// outgrownStore has no room for more parts unless the caller expects a large file.
+// outgrownStore fails with errTooManyParts unless the caller expects a very large file.
 type outgrownStore struct {
 	store
 	expected []int64

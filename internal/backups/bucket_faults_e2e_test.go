@@ -28,7 +28,7 @@ func TestBackupOutlivesPassingFaults(t *testing.T) {
 	isComplete := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
 	isPart := func(r *http.Request) bool { return r.URL.Query().Has("partNumber") }
 
-	// Each fault hits the first five requests of its kind, which is more than the S3 client would try by itself.
+	// Each fault hits the first five matching requests, which is more than the S3 client would retry by itself.
 	for name, test := range map[string]struct {
 		hits  func(*http.Request) bool
 		fault storagetest.Fault
@@ -87,7 +87,7 @@ func TestRefusalQuotesTheService(t *testing.T) {
 	}
 }
 
-// The service never answers. The job must give up after its 30 seconds, and so after one request.
+// The service never responds. The job must give up after ShortRetry (30 seconds), which allows only one request.
 func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	var requests atomic.Int32
@@ -122,7 +122,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 		return got, err
 	}
 
-	// The connection breaks, and then all requests fail for a while. The download must not begin anew.
+	// The connection breaks, and then all requests fail for a while. The download must resume, not restart.
 	var requests, fromStart atomic.Int32
 	f.cutAfter.Store(3 << 20)
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -166,7 +166,7 @@ func TestPlainObjectWithEncryptedNameIsRefused(t *testing.T) {
 	check(t, in.Read(t.Context(), stored[1].File, ignore))
 }
 
-// The credentials may not ask for the bucket's region, so the client first signs for the wrong one.
+// The credentials lack the permission to query the bucket's region, so the client first signs for the wrong region.
 func TestRegionIsLearnedFromRefusal(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	t.Setenv("AWS_REGION", "")
@@ -187,7 +187,7 @@ func TestRegionIsLearnedFromRefusal(t *testing.T) {
 	f.expectContent(f.backups()[0], []byte("rows"))
 }
 
-// The server does not wait for minutes, so retention before the backup must not either.
+// The server times out within minutes, so the retention that runs before the backup must not retry for long.
 func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	for range 3 { // the two newest always stay until the next one is stored
@@ -213,7 +213,8 @@ func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 	}
 }
 
-// Every second request fails, for longer than the retry time in all. A page ends in the middle of an object's versions.
+// Every second request fails, and the failures add up to more than the retry period. One page ends in the middle of an object's
+// versions.
 func TestListingResumesAtFailedPage(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	check(t, f.admin.EnableVersioning(t.Context(), "vault"))

@@ -18,7 +18,7 @@ import (
 
 // This file decides whether a request to a bucket is retried, and for how long. The S3 client itself never retries.
 
-// How long a job waits for a bucket without --retry.
+// Defaults for --retry, which is how long a command waits for an unavailable bucket.
 const (
 	LongRetry  = 5 * time.Minute  // a full backup or a restore
 	ShortRetry = 30 * time.Second // a job that runs each minute
@@ -31,7 +31,7 @@ const (
 	maxPause = 5 * time.Second
 )
 
-// silenceLimit returns how long an attempt may stall without transferring a byte.
+// stallTimeout returns how long an attempt may stall without transferring a byte.
 func (b *bucket) silenceLimit() time.Duration {
 	return cmp.Or(b.env.Timeout, min(max(b.retryFor, ShortRetry), time.Minute))
 }
@@ -67,7 +67,7 @@ func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ 
 	return wait.retry(ctx, limit, request)
 }
 
-// retry is like bucket.retry, but the request can call o.end when it makes progress.
+// retry is like bucket.retry, but lets the request reset the retry period by calling o.end when it makes progress.
 func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	redirected := false
 	for {
@@ -80,8 +80,8 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		watchdog.Stop()
 		cancel()
 
-		// Without backup-region, the client may only learn the region from an error response, so retry once. Every
-		// command starts with a listing.
+		// If backup-region is not set, the client may learn the region only from an error response, so retry once. Doing that
+		// here is enough, because every command starts with a listing.
 		namesRegion := o.bucket.client.Region == "" && minio.ToErrorResponse(err).Region != ""
 		if namesRegion && !redirected && !isTransient(err) {
 			redirected = true

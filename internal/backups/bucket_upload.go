@@ -24,21 +24,21 @@ const (
 // errTooManyParts means that a file is far larger than expected.
 var errTooManyParts = errors.New("the file needs more parts than S3 allows")
 
-// partSize returns the size of all parts of an upload but the last, in whole MiB. Cloudflare R2 refuses parts of different
-// sizes. The parts have room for twice the expected size.
+// partSize returns the size of each part of an upload except the last, in bytes, rounded to whole MiB. Cloudflare R2 rejects
+// parts of different sizes. The size is chosen so that s3.MaxParts parts hold twice the expected file size.
 func partSize(expected int64) int64 {
 	const mib = 1 << 20
 	return max(minPartSize, (2*expected/s3.MaxParts/mib+1)*mib)
 }
 
-// upload is a draft in a bucket. A file that fits in one part is sent in one request. A larger file is streamed as a
+// upload implements draft for a bucket. A file that fits in one part is sent in one request. A larger file is streamed as a
 // multipart upload, and needs no local disk.
 type upload struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	bucket *bucket
 
-	name      string     // the early name; commit may give a single-part file a different one
+	name      string     // create's earlyName; commit may rename a single-part file
 	multipart *s3.Upload // nil until the first part is full, and after the commit
 	partSize  int64
 	number    int // the number of the part in buffer
@@ -75,7 +75,7 @@ func (u *upload) Write(p []byte) (written int, _ error) {
 	return written, nil
 }
 
-// nextPart sends the full buffer, and waits until the window allows another.
+// nextPart starts sending the full buffer, and waits until uploadWindow has room for another part.
 func (u *upload) nextPart() error {
 	if u.number == s3.MaxParts {
 		return errTooManyParts
@@ -124,7 +124,8 @@ func (u *upload) send() {
 	}()
 }
 
-// await waits until no more than most parts are in flight. It returns a finished part's buffer for reuse, or nil.
+// await waits until the number of parts in flight is at most the limit most. It returns a finished part's buffer for reuse, or
+// nil.
 func (u *upload) await(most int) (free []byte, _ error) {
 	for len(u.underWay) > most {
 		oldest := u.underWay[0]
@@ -160,14 +161,14 @@ func (u *upload) commit(name string) error {
 	return nil
 }
 
-// isStored reports whether the bucket has the whole object after a failure.
+// isStored reports whether the complete object exists in the bucket, although completing the upload has returned failure.
 func (u *upload) isStored(failure error) bool {
 	b := *u.bucket
 	if errors.Is(failure, registry.Unavailable) { // the retry period is already used up
 		b.retryFor = minRetry
 	}
 
-	files, _ := b.list(u.ctx, u.name, "") // the caller reports its own failure
+	files, _ := b.list(u.ctx, u.name, "") // on an error, the caller reports failure instead
 	return slices.ContainsFunc(files, func(f File) bool { return f.Name == u.name && f.Size == u.size })
 }
 

@@ -16,8 +16,8 @@ import (
 // Catalog lists the contents of one or more directories and buckets. It is built from file names alone.
 type Catalog struct {
 	Backups []Backup     // the oldest first
-	Changes []ChangeFile // in the order of their ranges
-	Pieces  []Piece      // of gates' revocation journals, the oldest first
+	Changes []ChangeFile // a registry's change files, sorted by Raft index range
+	Pieces  []Piece      // change files of gates' revocation journals, oldest first
 
 	files     []File // all files, including those of other servers
 	locations []string
@@ -34,7 +34,7 @@ func IsDestination(location string) bool {
 	return err == nil && info.IsDir()
 }
 
-// List lists directories and buckets. The caller calls Close once it has read the files.
+// List lists the given directories and buckets. The caller must call in.Close after reading the files.
 func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err error) {
 	for _, location := range slices.Compact(slices.Sorted(slices.Values(locations))) {
 		from, err := openStore(in.Env, location, 0)
@@ -57,8 +57,8 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 	return c, nil
 }
 
-// ListCandidates is List for a restore that chooses its files. It leaves out the unencrypted files in a bucket: no job writes
-// such a file, so it may be planted.
+// ListCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket: no
+// backup job writes such a file, so an attacker may have planted it.
 func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.List(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
@@ -75,10 +75,10 @@ func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catal
 	return c, err
 }
 
-// String names the directories and buckets.
+// String returns the listed directories and buckets, for messages.
 func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 
-// Of returns the part of the catalog whose series begin with prefix, such as "registry-" or "registry-fr-".
+// WithSeriesPrefix returns a catalog of the files whose series name begins with prefix, such as "registry-" or "registry-fr-".
 func (c Catalog) Of(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
 	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.Series, prefix) })
@@ -86,13 +86,14 @@ func (c Catalog) Of(prefix string) Catalog {
 	return c
 }
 
-// Timeline describes the backup files that a store has produced since it was bootstrapped or restored.
+// Timeline summarises the backup files of one timeline, that is, those written since a server's data was bootstrapped or
+// restored.
 type Timeline struct {
 	ID          string // a lastbackup.Timeline's ID; empty for files from releases without timelines
 	Owner       string // such as registry-fr
 	First, Last time.Time
 	Files       int
-	Index, Term uint64 // the highest in a registry's files
+	Index, Term uint64 // highest Raft index and term in the files; registries only
 	HasData     bool   // it has a change file or a non-empty backup
 
 	deleted int // how many of its files exist only as old object versions
@@ -121,7 +122,7 @@ func (t *Timeline) addFile(f File, made time.Time) {
 	}
 }
 
-// Timelines returns the timelines in the order of their last files.
+// Timelines returns the catalog's timelines, sorted by the time of their last file.
 func (c Catalog) Timelines() (all []Timeline) {
 	add := func(f File, id, series string, made time.Time) *Timeline {
 		owner := OwnerOf(series)
@@ -149,7 +150,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.Term = max(t.Term, f.Term)
 		t.HasData = true
 	}
-	for _, p := range c.Pieces { // a journal cannot be restored without a backup
+	for _, p := range c.Pieces { // skip timelines without a backup: a journal alone cannot be restored
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
 			add(p.File, p.Timeline, p.Owner, p.Time)
 		}
@@ -159,7 +160,8 @@ func (c Catalog) Timelines() (all []Timeline) {
 	return all
 }
 
-// OwnerOf returns the owner of a series: the kind of server, and its country or organisation.
+// SeriesOwner returns the first two parts of a series name, such as "registry-fr": the kind of server, and its country or
+// organisation.
 func OwnerOf(series string) string {
 	parts := strings.SplitN(series, "-", 3)
 	return strings.Join(parts[:min(2, len(parts))], "-")

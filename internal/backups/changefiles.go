@@ -11,23 +11,23 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file names and lists a registry's change files. The server cannot decrypt a file, so its name carries
-// everything that a later run needs. Files are ordered by Raft index, never by the clock.
+// This file names and lists a registry's change files. The server cannot decrypt the files, so their names carry everything that
+// a later run needs. Files are ordered by Raft index, never by the clock.
 
-// Range says which Raft entries a change file has.
+// Range is the range of Raft entries in a change file.
 type Range struct {
 	After uint64 // the index before its first entry
 	Last  uint64 // the index of its last entry, or After if it has none
 	Term  uint64 // the term of the entry at Last
 }
 
-// ChangeFile is a change file, as its name describes it.
+// ChangeFile is a registry's change file (incremental backup), with the metadata parsed from its name.
 type ChangeFile struct {
 	File
 	Range
 	Time     time.Time
 	Timeline string // a lastbackup.Timeline's ID
-	Series   string // the same as in the node's backups
+	Series   string // identifies the node, as in Backup.Series
 }
 
 // changesName matches the name of a change file. These names sort before a registry's backups, so the last name in a
@@ -54,7 +54,7 @@ func (s series) readChanges(ctx context.Context, timeline string, since time.Tim
 	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Series != s.name || f.Timeline != timeline }), err
 }
 
-// parseChanges returns the change files among some files, in the order of their ranges.
+// parseChanges picks out the registry change files among files by their names, and returns them sorted by range.
 func parseChanges(files []File) (changes []ChangeFile) {
 	for _, f := range files {
 		parts := changesName.FindStringSubmatch(f.Name)
@@ -78,9 +78,9 @@ func parseChanges(files []File) (changes []ChangeFile) {
 	return changes
 }
 
-// Steps returns a route through the change files, from a state at the given Raft index to the first gap. Each step lists the
-// files that can extend the state at that point, and the route uses the first. Within a step, files are sorted by lowest
-// cost, then by furthest reach. changes must be sorted by range.
+// ReplaySteps plans how to replay change files, from a state at the given Raft index up to the first gap. Each step lists the
+// alternative files that can extend the state at that point, and the next step assumes that the first alternative is used.
+// Alternatives are sorted by lowest cost, and then by highest last index. changes must be sorted by range.
 func Steps(index uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
 	var choices []ChangeFile
 	for {
@@ -101,7 +101,8 @@ func Steps(index uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps
 	}
 }
 
-// follow returns the change files on the route that a restore tries first.
+// follow returns the change files that a restore from the given Raft index replays if none of them fails. It prefers encrypted
+// files.
 func follow(index uint64, changes []ChangeFile) (following []ChangeFile) {
 	plainLast := func(f ChangeFile) int {
 		if f.IsEncrypted() {

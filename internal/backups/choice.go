@@ -13,26 +13,28 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Choice says which files a restore reads. A test restore has the same options, and so gets the same files.
+// RestoreSelector selects the files that a restore reads, according to the operator's options. A test restore takes the same
+// options, and so reads the same files.
 type Choice struct {
 	*Input
 	Destination string    // the directory or bucket to choose from
 	File        string    // alternative to Destination: a backup that the operator named
-	BackupDir   string    // the server's setting; it may have later changes than the files that the operator has named
+	BackupDir   string    // the server's backup-dir, which may have later changes than the named files
 	Timeline    string    // empty: the latest, if it is unambiguous
 	Until       time.Time // zero: restore everything
-	PlanOnly    bool      // nothing will be restored
+	PlanOnly    bool      // only print the plan, and restore nothing
 	Print       func(Description) error
 
-	// Backup is the path or URL that the plan of a gate or a connector has chosen.
+	// Backup is the path or URL of the selected backup. It is set when the restore of a gate or a connector is planned.
 	Backup     string
-	candidates []Backup // the newest first
+	candidates []Backup // the backups of the last Plan, newest first
 }
 
-// Description is a restore plan as shown to the operator. Its exported fields are its JSON output.
+// PlanDescription is a restore plan as shown to the operator. Lines returns the text output, and the value's exported fields are
+// the JSON output.
 type Description interface{ Lines() []string }
 
-// Plan lists the destination and any further locations, and chooses among the files whose series begin with prefix.
+// Plan lists Destination and any further locations, and plans a restore from the files whose series name begins with prefix.
 func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
 	catalog, err := ch.ListCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
@@ -51,14 +53,15 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	return plan, err
 }
 
-// ListBackupDir returns the files of BackupDir that the given catalog lacks. A disaster may have taken that directory, so a
-// failure is only a warning.
+// ListBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the disaster, so
+// a failure is only a warning.
 func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == Parent(ch.File) {
 		return Catalog{}
 	}
 
-	// Find out first whether a bucket or a share is gone, or the restore would wait for it as for its own files.
+	// Probe with a short timeout first. If the bucket or share is gone, the listing would otherwise wait as long as it does for
+	// required files.
 	err := ch.probe(ctx, ch.BackupDir)
 	var c Catalog
 	if err == nil {
@@ -95,7 +98,8 @@ func (ch *Choice) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is Input.Open. A backup that Plan has chosen does not count as named by the operator.
+// Open is like Input.Open, but opens a backup that Plan has selected with Input.OpenFile, which applies stricter checks than for
+// a file that the operator has named.
 func (ch *Choice) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenFile(ctx, ch.candidates[i].File)
@@ -117,7 +121,7 @@ func (ch *Choice) PlanConnector(ctx context.Context, company registry.ID) error 
 	return ch.Print(plan.Outline(ch.Env, plan.Backups[0], time.Time{}))
 }
 
-// TakeNamedFile uses the backup that the operator named, and rejects --timeline and --until. It is for
+// UseNamedFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use it for
 // servers without change files.
 func (ch *Choice) TakeNamedFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
@@ -127,7 +131,7 @@ func (ch *Choice) TakeNamedFile() error {
 	return nil
 }
 
-// Outline is a plan as the operator sees it.
+// PlanSummary is the summary of a restore plan that is shown to the operator.
 type Outline struct {
 	Timeline      string    `json:"timeline"`
 	Backup        string    `json:"backup"`
@@ -135,8 +139,7 @@ type Outline struct {
 	RecoveryPoint time.Time `json:"recoveryPoint"` // estimated from the file names; zero if the restore reports its own
 }
 
-// Outline describes the restore of one of the plan's backups. It warns about files that exist only as old object
-// versions.
+// Summarise describes a restore from b, one of the plan's backups. It warns about files that exist only as old object versions.
 func (p Plan) Outline(env Env, b Backup, until time.Time) Outline {
 	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
@@ -161,7 +164,7 @@ func (p Plan) Outline(env Env, b Backup, until time.Time) Outline {
 	return o
 }
 
-// WarnOfOldVersions warns if a bucket has some of the files only as old versions.
+// WarnOfOldVersions warns if any of the files exists in its bucket only as an old object version.
 func (e Env) WarnOfOldVersions(files []File) {
 	replaced := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.version == "" })
 	if len(replaced) > 0 {
@@ -170,7 +173,7 @@ func (e Env) WarnOfOldVersions(files []File) {
 	}
 }
 
-// Lines returns the text of the outline.
+// Lines returns the summary as lines of text.
 func (o Outline) Lines() []string {
 	lines := []string{"timeline: " + cmp.Or(o.Timeline, "none is named"), "backup: " + o.Backup}
 	if o.ChangeFiles > 0 {
@@ -182,7 +185,7 @@ func (o Outline) Lines() []string {
 	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
 }
 
-// AdviseOlder adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
+// SuggestOlderBackup adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *Choice) AdviseOlder(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)

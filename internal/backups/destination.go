@@ -8,11 +8,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Destination is Output's directory or bucket, for a server that stores small files of its own beside its backups.
+// Destination gives direct access to an Output's directory or bucket, for a server that stores its own small files next to its
+// backups.
 type Destination struct{ job job }
 
-// OpenDestination fails if the files of a server in this country must be encrypted, and would not be. retry is the default for
-// --retry. The caller calls Close.
+// OpenDestination opens the output's directory or bucket. It fails if backups in this country must be encrypted and no recipient
+// is set. retry is the default for --retry. The caller must call Close.
 func (o *Output) OpenDestination(from Source, country registry.Country, retry time.Duration) (Destination, error) {
 	j, err := o.newJob(from, retry)
 	if err != nil {
@@ -28,7 +29,7 @@ func (o *Output) OpenDestination(from Source, country registry.Country, retry ti
 // Close closes the connections to a bucket.
 func (d Destination) Close() { d.job.store.close() }
 
-// IsEncrypted reports whether Put encrypts.
+// IsEncrypted reports whether Put encrypts the files that it stores.
 func (d Destination) IsEncrypted() bool { return d.job.encrypted() }
 
 // List returns the files whose names start with prefix and sort later than after, sorted by name.
@@ -36,17 +37,18 @@ func (d Destination) List(ctx context.Context, prefix, after string) ([]File, er
 	return d.job.store.list(ctx, prefix, after)
 }
 
-// Compare shows the server the newest of these files. It fails if the server is behind them.
+// CheckServerNotBehind sends the names of the newest files to the server, and fails if the server's data is older than they are.
 func (d Destination) Compare(files []File) error { return d.job.compare(files) }
 
-// Measure returns the size of the file that Put would store.
+// MeasureSize returns the size that the file would have, after any encryption, if Put were called with copyTo.
 func (d Destination) Measure(copyTo func(io.Writer) error) (int64, error) {
 	trial := newEncoder(io.Discard, d.job.encryptTo)
 	err := trial.finish(copyTo(trial))
 	return trial.size(), err
 }
 
-// Put stores what copyTo writes, and returns the path. A failure leaves no new file. It is fs.ErrExist if the name is taken.
+// Put stores the output of copyTo under name, and returns the file's path. A failure leaves no new file. The error is fs.ErrExist
+// if the name is taken.
 func (d Destination) Put(ctx context.Context, name string, copyTo func(io.Writer) error) (string, error) {
 	return d.job.store.path(name), d.job.put(ctx, "changes", name, copyTo)
 }

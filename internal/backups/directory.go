@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// directory is a store on a disk or a network share. It is never created, because its disk may not be mounted.
+// directory implements store on a local disk or a network share. It never creates the directory, because a missing one may mean
+// that its disk is not mounted.
 type directory struct {
 	dir     string
 	minFree uint64
@@ -50,7 +51,7 @@ func (d *directory) list(ctx context.Context, prefix, after string) ([]File, err
 			case err == nil:
 				f.Size = info.Size()
 				f.Modified = info.ModTime().UTC()
-			case f.special: // a broken link fails when it is opened
+			case f.special: // keep a broken symlink; opening it reports the error
 			case errors.Is(err, fs.ErrNotExist):
 				continue
 			default:
@@ -89,7 +90,7 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 	return err != nil || free >= d.minFree+uint64(size)
 }
 
-// create also removes the partial files that killed backups left behind.
+// create implements store. It also removes the partial files that killed backups left behind.
 func (d *directory) create(ctx context.Context, kind, _ string, _ int64) (draft, error) {
 	var file *partialFile
 	var removed []string
@@ -128,5 +129,5 @@ func (d *directoryDraft) commit(name string) error {
 }
 
 func (d *directoryDraft) discard() {
-	_ = d.directory.disk.do(d.ctx, d.file.discard) // a later backup removes what is left
+	_ = d.directory.disk.do(d.ctx, d.file.discard) // a later backup removes any leftover
 }

@@ -12,7 +12,7 @@ const (
 	// stallLimit is the timeout for one I/O call at a backup's destination.
 	stallLimit = 10 * time.Minute
 
-	// cancelGrace replaces that timeout after an interrupt. It gives a healthy disk time to remove the unfinished file.
+	// cancelGrace replaces stallLimit after an interrupt. It gives a healthy disk time to remove the unfinished file.
 	cancelGrace = 10 * time.Second
 )
 
@@ -60,13 +60,13 @@ func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() er
 
 // syncLimit returns the timeout for syncing a file. Gigabytes may still be cached in memory, and the share may be slow.
 func syncLimit(size int64) time.Duration {
-	const slowRate = 1 << 20 // bytes a second
+	const slowRate = 1 << 20 // bytes per second
 	return min(stallLimit+time.Duration(size/slowRate)*time.Second, time.Hour)
 }
 
-// writer wraps w so that each write has the timeout.
+// writer wraps w so that each write times out after stallLimit.
 func (d *disk) writer(ctx context.Context, w io.Writer) io.Writer {
-	var buffer []byte // an abandoned write must not keep the caller's bytes
+	var buffer []byte // a copy, because an abandoned write must not retain the caller's slice
 	return writerFunc(func(p []byte) (int, error) {
 		if hung := d.hung.Load(); hung != nil {
 			return 0, *hung

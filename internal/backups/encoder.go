@@ -39,9 +39,9 @@ func (e *encoder) Write(p []byte) (int, error) {
 	return e.out.Write(p)
 }
 
-// finish ends the file, given the error from copying its content. It returns the root cause if the file is incomplete. It
-// writes age's final chunk only after a successful copy, so age rejects the output of a failed backup, even if that went to
-// a pipe.
+// finish completes the file. copyErr is the result of writing its content. If the file is incomplete, finish returns the root
+// cause. It writes age's final chunk only after a successful copy, so age rejects the output of a failed backup, even if that
+// went to a pipe.
 func (e *encoder) finish(copyErr error) error {
 	if copyErr == nil && e.cipher != nil {
 		copyErr = e.cipher.Close()
@@ -60,7 +60,7 @@ func (e *encoder) finish(copyErr error) error {
 // size returns the number of bytes written to the destination.
 func (e *encoder) size() int64 { return e.out.size }
 
-// trackingWriter counts the bytes of a writer, and stops at its first error.
+// trackingWriter counts the bytes written to next, and fails all writes after the first error.
 type trackingWriter struct {
 	next io.Writer
 	size int64

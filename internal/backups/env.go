@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// Env is what every backup and restore needs from its caller.
+// Env holds the settings and dependencies that all backups and restores share.
 type Env struct {
 	Now    func() time.Time
 	Say    func(format string, args ...any) // reports a warning or progress; it must be safe for concurrent use
 	Bucket s3.Options
 	Retry  *time.Duration // how long to wait for an unavailable bucket; nil means the job's default
 
-	Timeout time.Duration // how long a bucket may stay silent in one attempt; 0 means the job's default
+	Timeout time.Duration // how long a bucket request may stall; 0 means the job's default
 
 	listLimit time.Duration // how long listing a directory may take; 0 means stallLimit
 }
@@ -29,13 +29,13 @@ func (e Env) WithDefaultRetry(retry time.Duration) Env {
 	return e
 }
 
-// Usagef returns an error for a mistake in the options.
+// Usagef returns an errtag.UsageError, which reports a mistake in the operator's options.
 func Usagef(format string, args ...any) error {
 	return errtag.UsageError{Err: fmt.Errorf(format, args...)}
 }
 
-// WaitUntil waits until t, for at most two seconds, or until ctx is done. Files are dated in whole seconds, and a restore
-// orders them by date. A fast command therefore waits, so that the next command's file does not get too early a date.
+// WaitUntil sleeps until t, for at most two seconds, or until ctx is done. Files are dated in whole seconds, and a restore orders
+// them by date. So a command that finishes quickly waits here, to keep the next command's file from being dated before its own.
 func (e Env) WaitUntil(ctx context.Context, t time.Time) {
 	const limit = 2 * time.Second // the clock may have been set back
 	timeutil.Sleep(ctx, min(t.Sub(e.Now()), limit))

@@ -11,15 +11,16 @@ import (
 // This file removes the files that have expired under --keep. Old files hold data that holders have since erased. A failed
 // removal is only a warning, so that it never fails a backup.
 
-// maxRefusals is the number of failed removals after which a run stops. A bucket that rejects this
-// many will reject thousands.
+// maxFailedRemovals is the number of failed removals after which a run gives up. A bucket that rejects this many would reject
+// thousands.
 const maxRefusals = 20
 
-// minKeepBefore is how many backups stay until a new one is complete. Retention reads only names, so the newest may be corrupt.
+// minKeepBefore is the minimum number of backups to keep until a new one is complete. Retention reads only names, so it cannot
+// know whether the newest is corrupt.
 const minKeepBefore = 2
 
-// expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep as
-// of the last complete backup, and also drops the removed backups from earlier.
+// expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
+// back from the last complete backup. It also deletes the removed backups from earlier.files.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
@@ -38,7 +39,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 	removed := j.removeBackups(ctx, expired(others, last, max(j.Keep, minKeepBefore)))
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
-	// Skip the small files in a bucket, where removing a week's worth takes minutes.
+	// In a bucket, leave the change files for later, because removing a week's worth takes minutes.
 	if len(removed) > 0 && !last.IsInBucket() {
 		removed = append(removed, j.expireSmallFiles(ctx, last)...)
 	}
@@ -64,8 +65,8 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	return append(removed, j.expireSmallFiles(ctx, newest.Backup)...)
 }
 
-// expireSmallFiles removes the change files or the revocation journal pieces that the remaining backups do not need. It returns
-// the paths of any backups that it removes with them.
+// expireSmallFiles removes the change files, of a registry or of a gate's revocation journal, that the remaining backups do not
+// need. It returns the paths of any backups that it removes with them.
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	isGate := j.source.ExpiredPieces != nil
 	isRegistry := newest.Index > 0
@@ -162,7 +163,7 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn considers the backups from the same node as newest. It returns the oldest one that change files can follow, and
+// oldestOwn looks at the backups made by the same node as newest. It returns the oldest one that change files can build on, and
 // the number of good ones.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
@@ -180,7 +181,7 @@ func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	return oldest, good
 }
 
-// members returns the series of the cluster's present nodes, or nil if they are unknown.
+// members returns the series names of the cluster's current nodes, or nil if they are unknown.
 func (j job) members() []string {
 	members, err := j.source.Members()
 	if err != nil {

@@ -84,7 +84,7 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 		"registry-xa-n1-20260102T000000Z-ID-20.backup":               false,
 		"changes-registry-xa-n1-20260102T120000Z-ID-15-25-1.changes": false,
 		"registry-xa-n1-20260102T180000Z-ID-30.backup":               false,
-		"registry-xa-n1-20260103T000000Z-ID-90.backup":               false, // it has writes that the node has lost
+		"registry-xa-n1-20260103T000000Z-ID-90.backup":               false, // holds writes that the node has lost
 	}
 	for file := range expires {
 		check(t, os.WriteFile(pathOf(file), nil, 0o600))

@@ -10,7 +10,7 @@ import (
 
 // This file makes the extra full backup that restarts the chain of change files after a gap.
 
-// maxExtras limits the extra backups between two regular ones. Extra backups do not trigger retention, so a node whose log
+// maxExtras limits the extra backups between two regular ones. Extra backups do not trigger retention, so a node whose Raft log
 // is always too short would otherwise fill the disk.
 const maxExtras = 3
 

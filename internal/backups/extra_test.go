@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The node applies one entry a second, and its Raft log keeps 100. A full backup takes 330 seconds, so the changes must
-// be fetched while it runs, or there would be a gap.
+// The node applies one entry per second, and its Raft log keeps only 100 entries. A full backup takes 330 seconds, so the changes
+// must be fetched while it runs, or there would be a gap.
 func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Input reads backups.
+// Input opens backup files for reading, and decrypts them.
 type Input struct {
 	Env
 	Stdin       io.Reader
-	KeyFiles    []string                                  // the keys of encrypted backups; "-" is Stdin
+	KeyFiles    []string                                  // paths of age key files, for encrypted backups; "-" is Stdin
 	ReadKeyFile func(path string) ([]age.Identity, error) // may prompt, so it is not called until a file is read
 
 	keys     []age.Identity // read from KeyFiles on first use
@@ -58,7 +58,7 @@ func (in *Input) Open(ctx context.Context, location string) (*Reader, error) {
 	return in.openBackup(ctx, file, size)
 }
 
-// Parent returns the directory or bucket of a file.
+// ParentLocation returns the directory or bucket prefix that contains the file at location.
 func Parent(location string) string {
 	if s3.IsURL(location) {
 		return strings.TrimSuffix(location, path.Base(location))
@@ -92,7 +92,8 @@ func (in *Input) openObject(ctx context.Context, location string) (*Reader, erro
 var ErrNotEncrypted = errors.New("the file is not encrypted, although its name says so: check who has written it. " +
 	"If it is yours, remove .age from its name")
 
-// OpenFile is Open for a file of a Catalog. The error can be ErrNotEncrypted.
+// OpenFile is like Open, for a file from a Catalog. It returns ErrNotEncrypted if the file's name ends in .age but its content is
+// not encrypted.
 func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 	saved, err := f.open(ctx)
 	if err != nil {
@@ -111,7 +112,7 @@ func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 	return r, nil
 }
 
-// expectsEncrypted reports whether a file should be encrypted: in a bucket, or with --identity.
+// expectsEncrypted reports whether f should be encrypted, because it is in a bucket or because --identity was given.
 func (in *Input) expectsEncrypted(f File) bool { return f.IsInBucket() || len(in.KeyFiles) > 0 }
 
 // warnOfPlainFile warns once about an unencrypted file where encrypted ones are expected. Anyone with write access to the
@@ -174,7 +175,7 @@ func (in *Input) openBackup(ctx context.Context, saved io.ReadCloser, size int64
 	return r, nil
 }
 
-// Read calls use with the content of a file.
+// Read opens a file, calls use with its decrypted content, and closes the file.
 func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) error {
 	r, err := in.OpenFile(ctx, f)
 	if err != nil {
@@ -185,7 +186,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 	return r.Cause(use(r))
 }
 
-// TryKeys checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
+// CheckKeys checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
 func (in *Input) TryKeys(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
@@ -196,7 +197,8 @@ func (in *Input) TryKeys(ctx context.Context, f File) error {
 	return nil
 }
 
-// ReadKeys reads the files of --identity. It asks for a key or a passphrase only once.
+// ReadKeys loads the keys from KeyFiles (--identity). It caches them, so the operator is prompted for a key or a passphrase only
+// once.
 func (in *Input) ReadKeys() error {
 	if len(in.keys) > 0 {
 		return nil

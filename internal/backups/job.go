@@ -56,7 +56,7 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	if err := out.finish(copyTo(out)); err != nil {
 		return err
 	}
-	if changesName.MatchString(name) { // the manifest does not list companion files or journal pieces
+	if changesName.MatchString(name) { // the manifest omits companion files and journal change files
 		j.record(name, out.size())
 	}
 	return file.commit(name)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// Listed is a file in a directory or a bucket with backups.
+// ListEntry describes one file in the output of dcann backup list.
 type Listed struct {
 	Kind     string    `json:"kind"` // "backup", "changes" or "journal"
 	Time     time.Time `json:"time"`
@@ -24,8 +24,8 @@ func (f File) listed(kind string, made time.Time, timeline string) Listed {
 	return Listed{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
-// List returns the files to show, oldest first: all backups and plain copies of revocation journals, and, for each timeline,
-// the last change file of each node and the last piece of each journal.
+// List returns the files to show to the operator, oldest first. These are all backups and all plain copies of revocation
+// journals, and, for each timeline, the last change file of each node and of each journal.
 func (c Catalog) List() []Listed {
 	all := []Listed{}
 	for _, b := range c.Backups {
@@ -55,8 +55,8 @@ func (c Catalog) List() []Listed {
 	return all
 }
 
-// Newest returns the path of the best backup in the given timeline, or in the latest timeline if none is given. It considers
-// only good and extra backups that are not dated in the future.
+// NewestBackupPath returns the path of the backup that a restore would try first, in the given timeline, or in the latest if
+// timeline is empty. It considers only good and extra backups that are not dated in the future.
 func (c Catalog) Newest(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra

@@ -11,52 +11,53 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file names the pieces in which a gate's revocation journal is stored, because they share a destination with backups, and
-// count towards a timeline. Package gatebackups writes, reads and expires them. The server cannot decrypt a piece, so its name
-// carries everything that a later run needs. The format is in apps/gate/DESIGN.md, "Copies of the journal".
+// This file names and parses the change files of a gate's revocation journal. That is done here because they share a destination
+// with backups, and belong to a timeline. Package gatebackups writes, reads and expires them. The server cannot decrypt a change
+// file, so its name carries everything that a later run needs. The format is in apps/gate/DESIGN.md, "Copies of the journal".
 
-// Position identifies a point in a journal. Entries contain random IDs and exact times, so a journal that was rolled back
-// and has grown again has a different digest at the same offset.
+// JournalPosition identifies a point in a gate's revocation journal. Entries contain random IDs and exact times, so a journal
+// that was rolled back and has grown again has a different digest at the same offset.
 type Position struct {
 	Offset int64
 	Digest uint64 // of the last bytes before Offset
 }
 
-// JournalOrigin identifies the journal, owner and timeline that a piece belongs to.
+// JournalOrigin identifies the revocation journal, owner and timeline that a JournalChangeFile belongs to.
 type JournalOrigin struct {
 	Journal  string `json:"journal"`  // the random ID in the journal's first line
-	Owner    string `json:"owner"`    // see SeriesOf
+	Owner    string `json:"owner"`    // the gate's series name; see OrganisationSeries
 	Timeline string `json:"timeline"` // a lastbackup.Timeline's ID
 }
 
-// Piece is a stored part of a journal, as described by its name. An empty piece records that the journal had not grown.
+// JournalChangeFile is a stored byte range of a gate's revocation journal, with the metadata parsed from its name. An empty range
+// records that the journal had not grown.
 type Piece struct {
 	File
 	JournalOrigin
 	Time     time.Time // the journal had nothing after End at this time
 	Whole    bool      // it starts at the journal's first byte instead of at Previous
-	Previous Position  // the end of the piece that it continues; zero if there is none
+	Previous Position  // the end of the previous change file; zero if there is none
 	End      Position
 	Damaged  bool // its size differs from the size in its name, or its content failed a check
 }
 
-// pieceName matches the name of a piece. These names sort before a gate's backups. They do not match journal-*, the pattern
-// that scripts use to find the plain copies.
+// journalChangeName matches the name of a JournalChangeFile. These names sort before a gate's backups. They do not match
+// journal-*, the pattern that scripts use to find the plain copies.
 var pieceName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern +
 	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
 
 const extentLayout = "%d-%x-%d-%x-%d"
 
-// IsPiece reports whether a name looks like that of a piece.
+// IsJournalChangeFile reports whether name has the form of a journal change file's name.
 func IsPiece(name string) bool { return pieceName.MatchString(name) }
 
-// ComparePieces orders pieces, the oldest first.
+// CompareJournalChangeFiles orders journal change files by time, and then by end offset.
 func ComparePieces(a, b Piece) int {
 	return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.End.Offset, b.End.Offset))
 }
 
-// ParsePieces returns the pieces among some files, the oldest first.
-func ParsePieces(files []File) (pieces []Piece) {
+// ParseJournalChangeFiles picks out the journal change files among files by their names, and returns them oldest first.
+func ParsePieces(files []File) (changes []Piece) {
 	for _, f := range files {
 		parts := pieceName.FindStringSubmatch(f.Name)
 		if parts == nil {
@@ -76,29 +77,30 @@ func ParsePieces(files []File) (pieces []Piece) {
 		}
 
 		p.Damaged = f.Size != written
-		pieces = append(pieces, p)
+		changes = append(changes, p)
 	}
 
-	slices.SortStableFunc(pieces, ComparePieces)
-	return pieces
+	slices.SortStableFunc(changes, ComparePieces)
+	return changes
 }
 
-// FilterPieces returns the pieces that keep accepts, in a new slice.
-func FilterPieces(pieces []Piece, keep func(Piece) bool) []Piece {
-	return slices.DeleteFunc(slices.Clone(pieces), func(p Piece) bool { return !keep(p) })
+// FilterJournalChangeFiles returns a new slice with the files for which keep returns true.
+func FilterPieces(changes []Piece, keep func(Piece) bool) []Piece {
+	return slices.DeleteFunc(slices.Clone(changes), func(p Piece) bool { return !keep(p) })
 }
 
-// TipsOf returns a journal's newest piece, and the last piece of every other branch. Old branches count too: if the database
-// was rolled back with the journal, later backups also lack that branch's entries.
-func TipsOf(pieces []Piece) (tips []Piece) {
+// JournalBranchTips returns a journal's newest change file, and the last change file of every other branch. A journal branches
+// when it is rolled back. Old branches still matter: if the database was rolled back with the journal, later backups also lack
+// their entries.
+func TipsOf(changes []Piece) (tips []Piece) {
 	covered := map[Position]bool{}
-	for _, p := range pieces {
+	for _, p := range changes {
 		if p.End != p.Previous {
 			covered[p.Previous] = true
 		}
 	}
 
-	for _, p := range slices.Backward(pieces) {
+	for _, p := range slices.Backward(changes) {
 		if len(tips) == 0 || !covered[p.End] {
 			tips = append(tips, p)
 			covered[p.End] = true
@@ -107,10 +109,10 @@ func TipsOf(pieces []Piece) (tips []Piece) {
 	return tips
 }
 
-// WholePrefix returns the start of the names of a journal's whole copies.
+// WholeJournalPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
 func WholePrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
 
-// Prefix returns the piece's name before its time.
+// Prefix returns the part of the file's name that precedes the time.
 func (p Piece) Prefix() string {
 	if p.Whole {
 		return WholePrefix(p.Journal) + p.Owner + "-"
@@ -118,10 +120,10 @@ func (p Piece) Prefix() string {
 	return "changes-journal-" + p.Journal + "-piece-" + p.Owner + "-"
 }
 
-// DatedPrefix returns the piece's name up to the end of its time.
+// DatedPrefix returns the file's name up to and including the time.
 func (p Piece) DatedPrefix() string { return p.Prefix() + p.Time.UTC().Format(timeLayout) }
 
-// NewName returns the name under which to store the piece.
+// NewName returns the name under which to store the file.
 func (p Piece) NewName(encrypted bool) string {
 	extent := fmt.Sprintf(extentLayout, p.Previous.Offset, p.Previous.Digest, p.End.Offset, p.End.Digest, p.Size)
 	name := p.DatedPrefix() + "-" + p.Timeline + "-" + extent + ".journal"
@@ -131,7 +133,7 @@ func (p Piece) NewName(encrypted bool) string {
 	return name
 }
 
-// Length returns how many of the journal's bytes the piece has.
+// Length returns the number of journal bytes in the file.
 func (p Piece) Length() int64 {
 	if p.Whole {
 		return p.End.Offset
@@ -139,25 +141,25 @@ func (p Piece) Length() int64 {
 	return p.End.Offset - p.Previous.Offset
 }
 
-// LastPieces returns the newest piece of each journal and timeline.
-func LastPieces(pieces []Piece) []Piece {
+// LastJournalChangeFiles returns the newest change file of each journal and timeline.
+func LastPieces(changes []Piece) []Piece {
 	last := map[JournalOrigin]Piece{}
-	for _, p := range pieces {
+	for _, p := range changes {
 		last[p.JournalOrigin] = p
 	}
 	return slices.SortedFunc(maps.Values(last), ComparePieces)
 }
 
-// journalName matches the plain copies that releases up to 0.19.0 wrote.
+// journalName matches the names of the plain journal copies that releases up to 0.19.0 wrote.
 var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
 
-// PlainJournals returns those copies.
+// PlainJournals returns the unencrypted journal copies (journal-TIME) that releases up to 0.19.0 wrote.
 func (c Catalog) PlainJournals() []File {
 	return slices.DeleteFunc(slices.Clone(c.files), func(f File) bool { return !journalName.MatchString(f.Name) || f.special })
 }
 
-// JournalTimelines returns one provider's timelines, including those that have only journal pieces, sorted by their
-// first files.
+// JournalTimelines returns the timelines in one provider's catalog, sorted by the time of their first file. Unlike Timelines, it
+// includes those that have only journal change files.
 func (c Catalog) JournalTimelines() []Timeline {
 	all := c.Timelines()
 	withBackups := len(all)

@@ -13,27 +13,28 @@ import (
 
 // This file chooses the files of a restore by their names. It does no I/O.
 
-// Target says what the operator wants to restore.
+// RestoreTarget is the timeline and the point in time that the operator wants to restore.
 type Target struct {
 	Timeline string    // empty: the latest, if it is unambiguous
 	Until    time.Time // zero: restore everything
 	Now      time.Time
 }
 
-// Plan lists the files of one timeline that a restore needs to reach a Target.
+// Plan lists the files of one timeline that a restore needs to reach a RestoreTarget.
 type Plan struct {
 	Catalog  Catalog // the catalog that the files were chosen from
 	Timeline Timeline
-	Backups  []Backup     // the best first; never empty
+	Backups  []Backup     // in the order to try them; never empty
 	Changes  []ChangeFile // all change files of the timeline
 
-	// Earlier lists the timelines that were skipped because they ended before this one began. File names do not show whether
-	// this one continues them. It is empty if the operator named the timeline.
+	// Earlier lists the timelines that were skipped because they ended before the chosen timeline began. File names do not show
+	// whether the chosen timeline continues them. Earlier is empty if the operator named the timeline.
 	Earlier  []Timeline
 	Warnings []string
 }
 
-// Choose plans a restore. It returns an error rather than guess between timelines that overlap in time.
+// PlanRestore chooses the timeline and the files for a restore. It returns an error rather than guess between timelines that
+// overlap in time.
 func (c Catalog) Choose(target Target) (p Plan, err error) {
 	p.Catalog = c
 	all := c.Timelines()
@@ -83,7 +84,7 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 			candidates = append(candidates, t)
 		}
 	}
-	if len(candidates) == 0 && len(all) == 1 { // its first backup may still end before --until
+	if len(candidates) == 0 && len(all) == 1 { // a backup dated after --until may still hold only earlier entries
 		candidates = all
 	}
 	if len(candidates) == 0 {
@@ -109,15 +110,15 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 	return nil
 }
 
-// SideBySide is a reason for Ambiguous.
+// ReasonOverlappingTimelines is the reason to pass to AmbiguousTimelineError when two timelines overlap in time.
 const SideBySide = "two timelines ran side by side, as when a server from a test restore writes to production's backups"
 
-// Ambiguous returns an error that asks the operator to choose a timeline.
+// AmbiguousTimelineError returns an error that asks the operator to choose one of the timelines.
 func Ambiguous(reason string, timelines []Timeline) error {
 	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, JoinTimelines(timelines))
 }
 
-// JoinTimelines lists timelines in a message.
+// JoinTimelines formats a list of timelines for use in a message.
 func JoinTimelines(timelines []Timeline) string {
 	var texts []string
 	for _, t := range timelines {
@@ -156,8 +157,8 @@ func (p *Plan) chooseBackups(all []Backup, target Target) error {
 	return fmt.Errorf("the timeline %s has no full backup from before --until: dcann backup list shows their times", p.Timeline)
 }
 
-// indexAfter returns the lowest Raft index among the files dated after t. All entries above that index are later than t. A
-// backup at exactly that index may still have no entry later than t, because a backup is dated after its last entry.
+// indexAfter returns the lowest Raft index among the files dated after t. All entries above that index were written after t. A
+// backup at exactly that index may still hold only entries from before t, because a backup is dated later than its last entry.
 func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 	lowest := uint64(math.MaxUint64)
 	for _, b := range backups {
@@ -173,8 +174,8 @@ func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 	return lowest
 }
 
-// warnOfRollback warns if the node that made the best backup later made one with fewer entries. A wrong clock looks the
-// same.
+// warnOfRollback warns if the node that made the chosen backup later made a backup with fewer entries. That suggests a rollback,
+// although a wrong clock looks the same.
 func (p *Plan) warnOfRollback() {
 	best := p.Backups[0]
 	for _, b := range p.Backups {
@@ -186,18 +187,18 @@ func (p *Plan) warnOfRollback() {
 	}
 }
 
-// SortBackups puts the best backup first. Call it again after setting the index of a stale backup.
+// SortBackups sorts p.Backups by descending Raft index. Call it again after filling in the index of a stale backup.
 func (p *Plan) SortBackups() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }
 
-// Reach returns the Raft index to which a backup and its change files lead.
+// ReachableIndex returns the Raft index that a restore reaches from b by replaying the plan's change files.
 func (p Plan) Reach(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
-// PreferEncrypted moves an encrypted backup ahead of an unencrypted best one, if change files bring it to the same recovery
-// point.
+// PreferEncrypted changes the first choice in p.Backups from an unencrypted to an encrypted backup, if change files bring the
+// encrypted one to the same recovery point.
 func (p *Plan) PreferEncrypted() {
 	best := p.Backups[0]
 	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.Reach(b) >= best.Index })

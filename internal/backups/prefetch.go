@@ -12,8 +12,8 @@ const (
 	prefetchBytes = 64 << 20 // total for all prefetched files; a larger file is not prefetched
 )
 
-// Prefetch yields the files in their order, while it fetches the next ones into memory. A day has thousands of small files, and
-// each would otherwise cost a round trip to the bucket. A failed fetch is repeated when the file is read.
+// Prefetch yields the files in order, while it downloads the next ones into memory. A day of backups has thousands of small
+// files, and each would otherwise cost a round trip to the bucket. A failed download is retried when the file is read.
 func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
 	return func(yield func(int, File) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -46,7 +46,7 @@ func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
 	}
 }
 
-// fetch returns the bytes of a file in a bucket, or nil.
+// fetch downloads a file from a bucket, without retrying. It returns nil on an error, or if the file is not in a bucket.
 func fetch(ctx context.Context, f File) []byte {
 	if !f.IsInBucket() {
 		return nil

@@ -15,7 +15,7 @@ import (
 
 // Reader reads a backup, and decrypts it if it is encrypted.
 type Reader struct {
-	Size int64 // of the file, in bytes; 0 if unknown
+	Size int64 // stored size in bytes; 0 if unknown
 
 	saved     io.Closer
 	pipe      *io.PipeReader // the stored bytes, before decryption
@@ -43,14 +43,14 @@ var ErrNoKey = Usagef("the backup is encrypted: give the file with its age key a
 // caller must not treat its data as lost.
 func IsUnreadable(err error) bool { return errors.As(err, new(unreadableError)) }
 
-// postponedError means that a read was abandoned early because a substitute looks better. The file may still be
-// readable.
+// postponedError means that a read was abandoned early because a substitute file is readable. The original file may still be
+// intact.
 type postponedError struct{ error }
 
 func (e postponedError) Unwrap() error { return e.error }
 
-// IsPostponed reports whether a read was abandoned in favour of a substitute. If the substitutes
-// also fail, the caller should retry the file without them.
+// IsPostponed reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the substitutes
+// also fail, the caller should retry the original file without them.
 func IsPostponed(err error) bool { return errors.As(err, new(postponedError)) }
 
 // readSaved reads the stored bytes. It records read errors, which age would report as corruption.
@@ -66,22 +66,22 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// ageIntro begins a binary age file (c2sp.org/age).
+// ageIntro is the prefix of every binary age file (c2sp.org/age).
 const ageIntro = "age-encryption.org/"
 
 func isArmored(start []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(start), []byte(armor.Header))
 }
 
-// IsAge reports whether these bytes begin an encrypted file.
+// IsAgeEncrypted reports whether start is the beginning of an age file, binary or armoured.
 func IsAge(start []byte) bool {
 	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
 }
 
-// begin finds out whether the backup is encrypted, and sets r.plain.
+// begin detects whether the backup is encrypted, and sets r.plain.
 func (r *Reader) begin(identities []age.Identity) error {
 	buffered := bufio.NewReader(readerFunc(r.readSaved))
-	start, _ := buffered.Peek(2 * len(armor.Header)) // a shorter file is left to its parser
+	start, _ := buffered.Peek(2 * len(armor.Header)) // a shorter file is not an error here; its parser will reject it
 	if r.failure != nil {
 		return r.failure
 	}
@@ -135,7 +135,6 @@ func (r *Reader) Cause(err error) error {
 	return err
 }
 
-// Close closes the file.
 func (r *Reader) Close() {
 	_ = r.pipe.Close()
 	_ = r.saved.Close()

@@ -17,24 +17,24 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// Rehearsal is a test restore.
+// TestRestore restores a backup into a scratch directory (--rehearse), only to check it.
 type Rehearsal struct {
 	Env
 	Dir    string // the scratch directory
 	Report func(found Findings, dir string, took time.Duration) error
 
-	Unattended  bool          // remove the copy, and check its age; the next four fields apply only then
+	Unattended  bool          // remove the copy afterwards and check its age; enables the next four fields
 	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
 	Began       time.Time     // ages are measured from this time; set it before listing the files
 	MetricsFile string
 	Log         *slog.Logger // for the lock on Dir
 
-	registry *RegistryFindings // of the findings, for Record
+	registry *RegistryFindings // the last result's registry metrics, for WriteMetrics
 
 	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.Free
 }
 
-// Findings describe a copy that a rehearsal has restored and checked.
+// TestRestoreResult describes the copy that a test restore has restored and checked.
 type Findings struct {
 	Summary string // for the operator
 	Details any    // for -o json
@@ -44,15 +44,15 @@ type Findings struct {
 	Registry *RegistryFindings // nil for other servers
 }
 
-// RegistryFindings are the metrics that only a registry's rehearsal has.
+// RegistryMetrics holds the metrics that only a registry's test restore reports.
 type RegistryFindings struct {
-	KeyChecked bool      // the last checkpoint has a trusted key
-	Reached    time.Time // the recovery point
-	LeftOut    int       // writes in the files that the copy lacks
+	KeyChecked bool // the last checkpoint is signed by a trusted key
+	Reached    time.Time
+	LeftOut    int // writes in the backup files that the restore has left out
 }
 
-// Run prepares the scratch directory, calls restore with its path, and reports the findings. If restore fails, Run empties the
-// directory. data is the data directory of the real server, or empty.
+// Run prepares the scratch directory, calls restore with its path, and reports the result. If restore fails, Run empties the
+// directory. data is the production server's data directory, or empty.
 func (r *Rehearsal) Run(ctx context.Context, data string, restore restoreFunc) error {
 	if r.free == nil {
 		r.free = vfsutil.Free
@@ -108,7 +108,7 @@ func (r *Rehearsal) runIn(ctx context.Context, dir string, restore restoreFunc) 
 	return found.Problem
 }
 
-// checkSpace fails if the disk is nearly full. The real server may share it, and would stop taking writes.
+// checkSpace fails if the disk is nearly full. The production server may share it, and would stop accepting writes.
 func (r *Rehearsal) checkSpace(dir string) error {
 	if free, err := r.free(dir); err == nil && free < DefaultMinFree {
 		return fmt.Errorf("the disk of %s is too full for the test restore, which leaves %s free for running servers: use another disk",
@@ -117,7 +117,8 @@ func (r *Rehearsal) checkSpace(dir string) error {
 	return nil
 }
 
-// watchSpace returns a context that ends once checkSpace fails. stop returns that error.
+// watchSpace polls checkSpace, and returns a context that is cancelled when it fails. stop ends the polling, and returns that
+// error.
 func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Context, stop func() error) {
 	ctx, cancel := context.WithCancel(parent)
 	var full error
@@ -136,7 +137,7 @@ func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Co
 	}
 }
 
-// scratchPath returns the absolute path of --rehearse, if that is outside data.
+// scratchPath returns the absolute path of r.Dir. It fails if that overlaps the server's data directory, data.
 func (r *Rehearsal) scratchPath(data string) (string, error) {
 	if r.Dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")

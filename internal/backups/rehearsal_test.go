@@ -23,8 +23,8 @@ func newRehearsal(dir string) *Rehearsal {
 	}
 }
 
-// rehearse runs a rehearsal in dir, whose restore writes the file "copy". data is the server's own directory. problem is
-// what the restore finds in the backup, and failure is its error; both may be nil.
+// runTestRestore runs a test restore in dir, which writes the file "copy". data is the server's data directory. problem is what
+// the restore finds wrong with the backup, and failure is the error that it returns. Both may be nil.
 func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 	return newRehearsal(dir).Run(t.Context(), data, func(_ context.Context, dir string) (Findings, error) {
 		check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
@@ -32,14 +32,14 @@ func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 	})
 }
 
-// A rehearsal (a trial restore) needs an empty directory outside the server's data, even by way of a symlink.
+// A test restore needs an empty directory that does not overlap the server's data, not even through a symlink.
 func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	data := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	check(t, os.Symlink(data, link))
 	file := fileWith(t, "precious")
 
-	// Each value of --rehearse maps to a part of its error.
+	// Each value of --rehearse maps to a substring of the expected error.
 	for dir, want := range map[string]string{"": "is empty", data: "overlaps", link + "/scratch": "overlaps",
 		filepath.Dir(file): "is not empty", file: "not a directory"} {
 		err := rehearse(t, dir, data, nil, io.ErrUnexpectedEOF)
@@ -49,7 +49,7 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	}
 }
 
-// The free space falls below the minimum once the copy exists. The rehearsal must then stop, and remove the copy.
+// The free space falls below the minimum once the copy exists. The test restore must then stop, and remove the copy.
 func TestRehearsalStopsBeforeDiskIsFull(t *testing.T) {
 	r := newRehearsal(t.TempDir())
 	copied := filepath.Join(r.Dir, "copy")
@@ -88,7 +88,7 @@ func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
 		maxAge  time.Duration
 		data    string
 		failure error
-		want    string // in the error; empty for a pass
+		want    string // substring of the expected error; empty for success
 	}{
 		"recent":          {point: now.Add(-time.Hour)},
 		"too old":         {point: now.Add(-61 * time.Minute), want: "is 1h1m0s old"},
@@ -100,7 +100,7 @@ func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
 	} {
 		scratch := t.TempDir()
 		metrics := filepath.Join(t.TempDir(), "rehearsal.prom")
-		if test.data == "" { // a killed rehearsal has left its copy
+		if test.data == "" { // a killed test restore has left its copy
 			check(t, os.MkdirAll(filepath.Join(scratch, unattendedDir, "copy", "state"), 0o700))
 		}
 

@@ -23,15 +23,16 @@ const (
 	MaxFullAge        = 30 * time.Hour
 )
 
-// unattendedDir is the only directory below --rehearse that an unattended rehearsal uses, and may empty.
+// unattendedDir is the subdirectory of --rehearse that an unattended test restore uses. Such a restore deletes nothing outside
+// it.
 const unattendedDir = "dcann-unattended-rehearsal"
 
-// RecoveryPoint is the time up to which a restored copy has some of its server's data.
+// RecoveryPoint is the time up to which a restored copy contains one kind of a server's data.
 type RecoveryPoint struct {
 	Of     string
 	Time   time.Time // zero if the copy has none of this data
 	MaxAge time.Duration
-	Advice string // if Time is too old; empty blames the backup timers
+	Advice string // shown if Time is too old; by default, to check the backup timers
 }
 
 // runUnattended runs a test restore, and removes the copy afterwards. It first removes any copy left by a killed run.
@@ -71,7 +72,8 @@ func (r *Rehearsal) runUnattended(ctx context.Context, data string, restore rest
 	return err
 }
 
-// checkAges returns an error if the backups have stopped.
+// checkAges returns an error if a recovery point is missing, too old or in the future. That usually means that the backups have
+// stopped.
 func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
 	for _, p := range points {
 		age := r.Began.Sub(p.Time)
@@ -118,7 +120,8 @@ func gaugeOf(value bool) int {
 	return 0
 }
 
-// Record writes the outcome of the whole command to --metrics-file, and returns it. An interrupted rehearsal has no outcome.
+// WriteMetrics writes the outcome of the whole command to --metrics-file, and returns outcome. It writes nothing if the test
+// restore was interrupted.
 func (r *Rehearsal) Record(ctx context.Context, server string, outcome error) error {
 	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
 		return outcome
@@ -130,7 +133,7 @@ func (r *Rehearsal) Record(ctx context.Context, server string, outcome error) er
 	}
 	err := durable.Replace(r.MetricsFile, text, 0o644)
 	if err == nil {
-		err = os.Chmod(r.MetricsFile, 0o644) // whatever the umask, because the exporter is another user
+		err = os.Chmod(r.MetricsFile, 0o644) // override the umask: the exporter runs as another user
 	}
 	if err != nil {
 		return errors.Join(outcome, fmt.Errorf("--metrics-file: %w", err))

@@ -19,17 +19,18 @@ import (
 
 const day = 24 * time.Hour
 
-// machine is a server with its data directory, and the timer that backs it up.
+// machine simulates a server with its data directory, and the timer that backs it up.
 type machine struct {
 	t         *testing.T
 	data, dir string
 	timeline  lastbackup.Timeline
-	offset    time.Duration // of its clock
+	offset    time.Duration // how far its clock is off
 }
 
 func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 
-// backUp returns the new file and the command's messages. meanwhile runs in the midst of the copy, and may make it fail.
+// backUp makes a backup, and returns its path and the command's messages. meanwhile is called during the copy, and its error
+// fails the backup.
 func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
@@ -48,7 +49,7 @@ func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) 
 
 func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
-	m.offset += time.Second // or the backup would wait for a second of its own
+	m.offset += time.Second // otherwise the backup would sleep until an unused second
 
 	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)
@@ -68,7 +69,7 @@ type retentionSimulation struct {
 	keep     int
 	machines [2]*machine
 	owners   map[string]string // the timeline of each file that should exist
-	lastGood map[string]string // by timeline
+	lastGood map[string]string // path of the last good backup, by timeline
 	running  map[string]bool   // the timelines that are being backed up
 }
 
@@ -76,7 +77,7 @@ func (n *retentionSimulation) newTimeline(m *machine) {
 	m.timeline = lastbackup.NewTimeline(fmt.Sprint(n.random.Uint64()))
 }
 
-// injectAccident may give a machine a random accident, or a wrong clock.
+// injectAccident sometimes applies a random mishap to m, such as a lost disk or a wrong clock.
 func (n *retentionSimulation) injectAccident(m, other *machine) {
 	switch n.random.IntN(16) {
 	case 0: // its disk is lost
@@ -84,7 +85,7 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 		n.newTimeline(m)
 	case 1: // its database is restored
 		n.newTimeline(m)
-	case 2: // it moves to the other's database
+	case 2: // it switches to the other machine's database
 		m.timeline = other.timeline
 	case 3: // its clock is off by days
 		m.offset = time.Duration(n.random.IntN(11)-5) * day
@@ -95,7 +96,8 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 	}
 }
 
-// backUp makes a backup with a random result. It may prune only files of its own timeline, and never the last good one.
+// backUp makes a backup with a random outcome. It checks that retention removed only files of timelines that are being backed up,
+// and never a timeline's last good backup.
 func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
 	var failure error
@@ -131,7 +133,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire is false for a timeline's last good backup, unless a wrong clock has given --keep others later dates.
+// mayExpire reports whether retention may remove file. A timeline's last good backup must stay, unless a wrong clock has given
+// later dates to at least --keep other good backups.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {
@@ -174,7 +177,7 @@ func simulateRetention(t *testing.T, seed int) {
 		t.Errorf("the directory has %q: expected only finished backups", files)
 	}
 
-	// Once all dates have passed, a living timeline is down to its number of backups.
+	// Once the clock has passed all dates, an active timeline has exactly --keep backups.
 	m := n.machines[0]
 	m.offset = 5000 * day
 	for range n.keep {
@@ -185,7 +188,7 @@ func simulateRetention(t *testing.T, seed int) {
 	}
 }
 
-// A backup without a timeline in its name may be another store's, so only the operator deletes it.
+// A backup without a timeline in its name may belong to another database, so only the operator may delete it.
 func TestBackupWithoutTimelineStaysWithWarning(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	old := filepath.Join(m.dir, "a-19990101T000000Z.backup")
@@ -197,7 +200,8 @@ func TestBackupWithoutTimelineStaysWithWarning(t *testing.T) {
 	}
 }
 
-// Backups of an earlier timeline normally get the advice to remove them. If the server is empty, they may be all that is left.
+// The operator is normally advised to remove an earlier timeline's backups. But if the server is empty, those may be the only
+// copy of its data.
 func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)
@@ -214,7 +218,7 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	}
 }
 
-// This machine announces no timeline, so the command cannot tell which backups are its own.
+// This server announces no timeline, so the command cannot tell which backups belong to it.
 func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Condition determines whether a finished backup can replace older ones. It is part of the dated name, because a later
-// run cannot read an encrypted file.
+// Condition classifies a finished backup, and determines whether it can expire older backups. It is part of the dated name,
+// because a later run cannot read an encrypted file.
 type Condition string
 
 // The conditions of a backup.
@@ -26,17 +26,18 @@ const (
 	Extra   Condition = ".extra"   // an unscheduled backup that fills a gap between change files
 )
 
-// complete reports whether a backup is a regular one with all of its server's data.
+// complete reports whether c describes a regular backup with all of its server's data.
 func (c Condition) complete() bool { return c == Good || c == Empty }
 
-// SeriesOf returns the series of an organisation's server: its kind, and the end of the identifier.
+// OrganisationSeries returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
+// the organisation's ID. A series name is the file name prefix that identifies a server.
 func SeriesOf(kind string, organisation registry.ID) string {
 	const length = 8
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
-// RegistrySeries returns the series of a node. With an empty node, it returns the prefix for a country. With an empty
-// country, it returns the prefix for all registries.
+// RegistrySeries returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns the
+// prefix common to a country's nodes. With an empty country, it returns the prefix common to all registries.
 func RegistrySeries[C ~string](country C, node string) string {
 	if country == "" {
 		return "registry-"
@@ -44,14 +45,14 @@ func RegistrySeries[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-// HeaderSeries is the response header in which an organisation's server announces Result.Series, for Stream.Expected.
+// HeaderSeries is the response header in which a gate or a connector announces Result.Series, for Stream.Expected.
 const HeaderSeries = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
 
 var (
-	// datedName matches the series, the time, the timeline, the index and the condition. Earlier releases do not match a name
-	// with a timeline, so they never remove such a file.
+	// datedName matches the name of a full backup, and captures its series, time, timeline, index and condition. Earlier releases
+	// do not recognise a name with a timeline, so they never remove such a file.
 	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-(\d+))?` +
 		`(|\.empty|\.stale|\.damaged|\.extra)\.backup(?:\.age)?$`)
 	unsafeInName = regexp.MustCompile(`[^\w.-]`)
@@ -59,26 +60,26 @@ var (
 
 func safeName(series string) string { return unsafeInName.ReplaceAllString(series, "_") }
 
-// series is the backups of one server in one store.
+// series holds the backups of one server in one store. Its name is the prefix of their file names.
 type series struct {
 	store store
 	name  string
 	files []Backup // the oldest first
 }
 
-// Backup is a full backup, as its name describes it.
+// Backup is a full backup file, with the metadata parsed from its name.
 type Backup struct {
 	File
 	Series    string
 	Time      time.Time // when the backup began
 	Timeline  string    // empty if an earlier release has made the backup
-	Index     uint64    // of a registry's last Raft entry; 0 for other servers, and for a stale backup
+	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
 	Condition Condition
 
 	hasCompanion bool // the condition comes from the suffix of a companion file, not from this file's name
 }
 
-// isBehind reports whether b has fewer Raft entries than an earlier backup.
+// isBehind reports whether b is dated after earlier but has a lower Raft index, as after a rollback.
 func (b Backup) isBehind(earlier Backup) bool {
 	return 0 < b.Index && b.Index < earlier.Index && b.Time.After(earlier.Time)
 }
@@ -100,8 +101,8 @@ func seriesIn(from store, name string, files []File) series {
 func parseBackups(files []File) (backups []Backup) {
 	companions := map[string]Condition{}
 	for _, f := range files {
-		if mark := Condition(path.Ext(f.Name)); mark == Damaged || mark == Empty {
-			companions[strings.TrimSuffix(f.Name, string(mark))] = mark
+		if suffix := Condition(path.Ext(f.Name)); suffix == Damaged || suffix == Empty {
+			companions[strings.TrimSuffix(f.Name, string(suffix))] = suffix
 		}
 	}
 
@@ -119,8 +120,8 @@ func parseBackups(files []File) (backups []Backup) {
 		if index, err := strconv.ParseUint(parts[4], 10, 64); err == nil {
 			b.Index = index
 		}
-		if mark, ok := companions[f.Name]; ok {
-			b.Condition = mark
+		if suffix, ok := companions[f.Name]; ok {
+			b.Condition = suffix
 			b.hasCompanion = true
 		}
 		backups = append(backups, b)
@@ -130,7 +131,7 @@ func parseBackups(files []File) (backups []Backup) {
 	return backups
 }
 
-// Named returns what a backup's dated name says, or the zero Backup for another name.
+// ParseBackupName returns the metadata in a backup's dated name, or the zero Backup if name has another form.
 func Named(name string) Backup {
 	if found := parseBackups(FilesNamed(name)); len(found) > 0 {
 		return found[0]
@@ -138,7 +139,8 @@ func Named(name string) Backup {
 	return Backup{}
 }
 
-// next names a new backup. If another backup is dated in the same second, it uses the next free second.
+// next returns the name and metadata for a new backup. If another backup is dated in the same second, it uses the next free
+// second.
 func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)
 	for _, b := range s.files {

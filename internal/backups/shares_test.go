@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A backup removes another backup's partial file only if that has been idle for long.
+// A backup removes another backup's partial file only if the file has been idle for longer than abandonedAfter.
 func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 
@@ -41,7 +41,7 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	}
 }
 
-// racingDraft lets another job take the first name just before its commit.
+// racingDraft simulates a concurrent job that takes the first file name just before the commit.
 type racingDraft struct {
 	draft
 	dir   string
@@ -77,7 +77,7 @@ func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	}
 }
 
-// If nobody reads its output, a backup must end: after stallLimit, or cancelGrace after an earlier interrupt.
+// If nobody reads its standard output, a backup must fail: after stallLimit, or cancelGrace after an interrupt.
 func TestHungReaderEndsBackup(t *testing.T) {
 	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
 		testkit.Virtual(t, func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestHungDirectoryEndsBackup(t *testing.T) {
 	})
 }
 
-// A server's start, and a restore from other files, can both do without backup-dir.
+// Neither a starting server nor a restore from another location needs backup-dir, so neither may wait long for it.
 func TestHungBackupDirDelaysOnlyBriefly(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file is what a server learns from the names of its backups.
+// This file lists and interprets backup file names for a starting server, mainly to detect that its data was lost or rolled back.
 
-// startupWait is how long a server waits for that list, if it can start without it.
+// startupWait is how long a starting server waits for the listing of its backups, if it can start without that.
 const startupWait = 5 * time.Second
 
 // listAtStartup is store.list with a short timeout. It omits the files that were deleted from a bucket.
@@ -32,14 +32,15 @@ func listAtStartup(ctx context.Context, env Env, location, prefix, after string)
 	return from.list(ctx, prefix, after)
 }
 
-// HasBackupWithData reports whether the destination has a backup of this organisation's server with customers. It returns false
-// if the destination cannot be listed.
+// HasBackupWithData reports whether location has a non-empty backup in the given series. It returns false if location cannot be
+// listed.
 func HasBackupWithData(ctx context.Context, env Env, location, series string) bool {
 	files, _ := listAtStartup(ctx, env, location, series+"-", "")
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 
-// ListNames returns the names that begin with prefix, for a server that is starting. location may be empty.
+// ListNames returns the file names at location that begin with prefix. It uses a short timeout, as suits a starting server. If
+// location is empty, it returns nil.
 func ListNames(ctx context.Context, env Env, location, prefix string) (names []string, _ error) {
 	if location == "" {
 		return nil, nil
@@ -52,8 +53,8 @@ func ListNames(ctx context.Context, env Env, location, prefix string) (names []s
 	return names, err
 }
 
-// ListNodeNames is ListNames for one node's series, or for all files if that is empty. It may omit the series' change files from
-// before since, which would take too long to list in a bucket.
+// ListNodeNames is like ListNames, for the backups and change files of the node whose series is name, or for all files if name is
+// empty. It may omit the node's change files from before since, which would take too long to list in a bucket.
 func ListNodeNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
 	if name == "" {
 		return ListNames(ctx, env, location, "")
@@ -71,7 +72,7 @@ func ListNodeNames(ctx context.Context, env Env, location, name string, since ti
 	return names, err
 }
 
-// ListLocalNames is ListNames for a check that contacts no bucket, and ignores errors.
+// ListLocalNames returns all file names at location if that is a directory, and nil if it is a bucket. It ignores errors.
 func ListLocalNames(env Env, location string) []string {
 	if s3.IsURL(location) {
 		return nil
@@ -80,7 +81,7 @@ func ListLocalNames(env Env, location string) []string {
 	return names
 }
 
-// FilesNamed returns files of which only the names are known.
+// FilesNamed returns a File for each name, with no other field set. Such files can be parsed, but not opened.
 func FilesNamed(names ...string) (files []File) {
 	for _, name := range names {
 		files = append(files, File{Name: name})
@@ -88,13 +89,14 @@ func FilesNamed(names ...string) (files []File) {
 	return files
 }
 
-// IndexedFile is a registry's backup or change file.
+// IndexedFile is a registry's backup or change file, with the node that wrote it and its last Raft index.
 type IndexedFile struct {
 	Name, Node string
-	Last       uint64 // its last Raft index
+	Last       uint64
 }
 
-// IndexedFiles returns a registry's files that are of the last run's timeline, and that runs does not excuse.
+// FilesForRollbackCheck returns the registry files among names that could indicate a rollback: those on the last run's timeline
+// whose dates runs does not cover.
 func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
@@ -113,8 +115,9 @@ func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	return found
 }
 
-// LaterBackup returns a backup that a connector's store does not know, unless runs excuses it or it is dated in the future.
-// It also considers runs.Lacked. The position of the runs is the Unix time of the last backup that the store knows.
+// FindUnrecordedBackup returns a connector's backup that is newer than the last one recorded in its store, which indicates a
+// rollback. It ignores backups that runs covers, or that are dated in the future. Besides names, it checks runs.NewerFile. For a
+// connector, a run's Position is the Unix time of the last recorded backup.
 func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 	last := runs.Last()
 	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.Lacked()}))) {
@@ -126,7 +129,7 @@ func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 	return Backup{}, false
 }
 
-// CheckNoRegistry returns nil only if the backup destination can be listed and has no registry's files.
+// CheckNoRegistryBackups returns nil only if location can be listed and contains no registry's files.
 func CheckNoRegistry(ctx context.Context, env Env, location string) error {
 	in := Input{Env: env}
 	defer in.Close()

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and
+// store is a directory or a bucket that holds backups. Files are created atomically. All methods are safe for concurrent use, and
 // fail rather than hang.
 type store interface {
 	// path returns the path or URL of a file, or that of the store for an empty name.
@@ -28,7 +28,7 @@ type store interface {
 	// uses kind as the prefix of the temporary name. expected estimates the file's size, or is 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
-	// remove does not fail for a file that is gone.
+	// remove deletes a file. It returns nil if the file does not exist.
 	remove(ctx context.Context, name string) error
 
 	// hasRoom reports whether size more bytes fit. It returns true if the free space is unknown.
@@ -57,15 +57,15 @@ type File struct {
 	Modified time.Time
 
 	store   store
-	special bool   // it is a link or a pipe
+	special bool   // not a regular file, but a symlink or a pipe
 	version string // the version ID, if the object was later deleted or overwritten
-	content []byte // if it is prefetched
+	content []byte // set by Prefetch
 
 	substitutes []File // see WithSubstitutes
-	singleTry   bool   // a download does not wait for the bucket
+	singleTry   bool   // do not retry the download while the bucket is unavailable
 }
 
-// FilesOf returns the files of backups, change files or pieces.
+// FilesOf returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
 func FilesOf[T interface{ file() File }](described []T) (files []File) {
 	for _, d := range described {
 		files = append(files, d.file())
@@ -75,8 +75,8 @@ func FilesOf[T interface{ file() File }](described []T) (files []File) {
 
 func (f File) file() File { return f }
 
-// WithSubstitutes returns f with the files that a restore could take in its place. While one of them is readable, reading f
-// may fail early, with an error for which IsPostponed is true.
+// WithSubstitutes returns a copy of f that lists others as the files which a restore could use instead. While one of those is
+// readable, a failing download of f may be abandoned early, with an error for which IsPostponed is true.
 func (f File) WithSubstitutes(others []File) File {
 	f.substitutes = others
 	return f
@@ -104,7 +104,8 @@ func (f File) open(ctx context.Context) (io.ReadCloser, error) {
 	return f.store.open(ctx, f)
 }
 
-// openStore does no I/O at the location. In a directory, a write fails rather than leave less than minFree bytes.
+// openStore returns the store for a directory or a bucket, without doing any I/O there. In a directory, a write fails rather than
+// leave less than minFree bytes free.
 func openStore(env Env, location string, minFree uint64) (store, error) {
 	if s3.IsURL(location) {
 		return openBucket(env, location)

@@ -1,6 +1,6 @@
 package auditstore
 
-// This file holds the rows that an update has read.
+// This file holds the in-memory copy of the rows that an Update has read.
 
 import (
 	"bytes"
@@ -15,24 +15,24 @@ import (
 
 func compareKeys(a, b merkle.Key) int { return bytes.Compare(a[:], b[:]) }
 
-// A merkle.Row is a list of versions, each a size of the log and an opening. An auditor needs only the newest map. So each
-// of its rows has one version with the size 0, which is not stored.
+// A merkle.Row is a list of versions, each made of a log size and an opening. An auditor needs only the newest map, so each of
+// its rows has a single version. That version's log size is always 0, and is not stored.
 const (
 	sizeBytes    = 8
 	openingBytes = 41
 )
 
-// row is one subject.
+// row is the state of one subject.
 type row struct {
 	key     merkle.Key
 	opening merkle.Opening
 	note    audit.SubjectState
-	inMap   [sizeBytes + openingBytes]byte // a merkle.Row with the opening that Update.top has
+	inMap   [sizeBytes + openingBytes]byte // a merkle.Row with the opening as of Update.top
 	stored  bool
 	changed bool
 }
 
-// bucket has all rows of a range of keys, in ascending order.
+// bucket holds all rows in one key range, sorted by key.
 type bucket struct {
 	last merkle.Key
 	rows []row
@@ -60,13 +60,14 @@ func readRows(it *pebble.Iterator, first, last merkle.Key) ([]row, error) {
 	return rows, it.Error()
 }
 
-// loadedRows has the buckets of an update, in ascending order. It implements merkle.Rows within each of them.
+// loadedRows holds the buckets that an Update has read, sorted by key. It implements merkle.Rows, but iterates only within one
+// bucket.
 type loadedRows struct {
 	buckets []bucket
-	rest    []row // what Next returns
+	rest    []row // the rows that Next has yet to return
 }
 
-// find returns the bucket of k, and the place of the first row in it whose key is k or greater.
+// find returns the bucket that covers k, and the index of its first row whose key is at least k.
 func (l *loadedRows) find(k merkle.Key) (*bucket, int) {
 	i := sort.Search(len(l.buckets), func(i int) bool { return bytes.Compare(l.buckets[i].last[:], k[:]) >= 0 })
 	b := &l.buckets[i]

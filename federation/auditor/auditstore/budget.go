@@ -9,45 +9,47 @@ import (
 )
 
 const (
-	defaultCacheBytes = 96 << 20 // without a memory limit
+	defaultCacheBytes = 96 << 20 // used if no memory limit is set
 	minCacheBytes     = 16 << 20
 	maxCacheBytes     = 1 << 30
-	cacheShare        = 8 // the cache gets this fraction of the memory limit
+	cacheShare        = 8 // the cache gets 1/cacheShare of the memory limit
 
 	minMemTableBytes = 256 << 10
 	maxMemTableBytes = 16 << 20
 
-	// largeSubjects is the size from which a store needs larger memtables. Compactions rewrite a smaller one, of 7 MB, in no time.
+	// largeSubjects is the number of subjects at which a store needs larger memtables. A smaller store has at most 7 MB, so
+	// compacting it is cheap.
 	largeSubjects = 1 << 16
 
-	// memTables is how many memtables a store can hold: one is written, one is flushed, and one waits for reuse.
+	// memTables is how many memtables a store can hold: one being written, one being flushed, and one kept for reuse.
 	memTables = 3
 )
 
-// Budget is the memory that Pebble may use for all stores of an auditor. They share one cache, which follows Go's memory limit.
-// Pebble counts memtables against the cache, and together they get half of it. Each small store has the smallest memtables, and
-// the large ones share the rest equally. The zero Budget is for one log. It is safe for concurrent use.
+// MemoryBudget divides Pebble's memory among all stores of an auditor. The stores share one cache, whose size depends on Go's
+// memory limit. Pebble charges memtables to the cache, and all memtables together get half of it. Small stores get memtables of
+// the minimum size, and large stores split the remainder equally. The zero value assumes a single log. A MemoryBudget is safe for
+// concurrent use.
 type Budget struct {
 	mu     sync.Mutex
 	logs   int
-	shares map[*database]*share // of the open stores
+	shares map[*database]*share // one for each open store
 	cache  *pebble.Cache
 }
 
-// share is one store's part of a Budget.
+// share is one store's part of a MemoryBudget.
 type share struct {
 	large bool
-	extra int64 // the bytes that each of its memtables has beyond minMemTableBytes
+	extra int64 // memtable size beyond minMemTableBytes, in bytes
 }
 
-// SetLogs says how many logs share the budget.
+// SetLogCount sets the number of logs that share the budget.
 func (b *Budget) SetLogs(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.logs = n
 }
 
-// acquire returns the cache, and the size of a memtable of d. The caller must call release.
+// acquire returns the shared cache and the memtable size for d. The caller must call release.
 func (b *Budget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,7 +68,7 @@ func (b *Budget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64
 	return b.cache, uint64(minMemTableBytes + own.extra)
 }
 
-// isResized notes the size of an open store, and reports whether acquire would now give it other memtables.
+// isResized records an open store's number of subjects, and reports whether acquire would now return a different memtable size.
 func (b *Budget) isResized(d *database, subjects int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,8 +78,8 @@ func (b *Budget) isResized(d *database, subjects int64) bool {
 	return b.extraFor(own) != own.extra
 }
 
-// extraFor returns what a store may have now. That is less than its equal part until the others have given up their excess.
-// The caller holds b.mu.
+// extraFor returns the value that own.extra may have now. It is below an equal share until the other stores have shrunk their
+// memtables. The caller holds b.mu.
 func (b *Budget) extraFor(own *share) int64 {
 	if !own.large {
 		return 0

@@ -27,7 +27,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// openStores opens the empty stores of an auditor in a zone with so many countries. The caller closes them.
+// openStores opens one empty store per country, as a zone's auditor does. The caller must close them.
 func openStores(t *testing.T, budget *Budget, countries int) (stores []*Store) {
 	budget.SetLogs(countries)
 	disk := vfs.NewMem()
@@ -52,7 +52,7 @@ func closeStores(t *testing.T, stores []*Store) {
 	}
 }
 
-// addSubject commits one more subject, and checks the stored ones against the map.
+// addSubject commits one new subject, which also verifies the stored subjects against the map.
 func addSubject(t *testing.T, s *Store) {
 	t.Helper()
 	head := s.Head()
@@ -67,7 +67,7 @@ func addSubject(t *testing.T, s *Store) {
 	}
 }
 
-// memTableBytes returns the size of a memtable, from the file in which Pebble records its options.
+// memTableBytes returns the store's memtable size, as recorded in Pebble's OPTIONS file.
 func memTableBytes(s *Store) (size int64) {
 	names := must(s.db.fs.List(s.db.dir))
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "OPTIONS-") })
@@ -96,7 +96,8 @@ func TestEmptyCountriesLeaveMemTablesToLargeOne(t *testing.T) {
 	}
 }
 
-// An auditor of many countries must fit into the same memory limit as an auditor of one, while they grow one after another.
+// The stores of several countries grow large one after another. Together they must always fit into the memory limit of a single
+// auditor.
 func TestStoresShareOneBudget(t *testing.T) {
 	const limit = 512 << 20
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
@@ -139,7 +140,7 @@ func requireWithinBudget(t *testing.T, stores []*Store, cache *pebble.Cache) {
 	}
 }
 
-// A store that gets larger memtables is closed and opened again. The disk fails between the two.
+// Growing a store's memtables closes and reopens it. The test makes the disk fail during the reopening.
 func TestResizeOutlastsFailingDisk(t *testing.T) {
 	for kind, fault := range map[errorfs.OpKind]error{errorfs.OpCreate: syscall.ENOSPC, errorfs.OpList: syscall.EMFILE} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,7 +1,7 @@
 package auditstore
 
-// This file opens, flushes and closes the Pebble database. On a full disk, Pebble's calls block until there is space
-// (package pebbledisk). So each call that writes runs in a goroutine, and the caller waits only while the disk works.
+// This file opens, flushes and closes the Pebble database. On a full disk, Pebble's calls block until there is space (see package
+// pebbledisk). So each writing call runs in a goroutine, and the caller stops waiting for it if the disk fails.
 
 import (
 	"errors"
@@ -16,16 +16,16 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// database is a Pebble database without a write-ahead log. A crash loses its newest batches, but only whole ones.
+// database is a Pebble database without a write-ahead log. A crash can lose the newest batches, but never part of a batch.
 type database struct {
 	fs     vfs.FS
 	dir    string
 	budget *Budget
 	disk   *pebbledisk.Disk
 
-	pending chan error // gets the result of the call that runs in the background; nil if there is none
+	pending chan error // receives the background call's result; nil if no call is running
 
-	// The background calls of open and resize set these.
+	// lock and db are set by the background calls that open and resize start.
 	lock *pebble.Lock
 	db   *pebble.DB
 }
@@ -34,7 +34,7 @@ func newDatabase(on vfs.FS, dir string, budget *Budget) *database {
 	return &database{fs: on, dir: dir, budget: budget, disk: pebbledisk.New(on, dir, false, func(error) {})}
 }
 
-// start runs call in the background. The caller must have seen wait succeed.
+// start runs call in the background. It may be called only after wait has returned nil.
 func (d *database) start(call func() error) {
 	result := make(chan error, 1)
 	d.pending = result
@@ -64,7 +64,8 @@ func (d *database) wait() error {
 	}
 }
 
-// open opens or creates the database, unless it is open. Each use begins with it, because a resize that fails leaves it closed.
+// open opens or creates the database, unless it is already open. Every operation calls it first, because a failed resize leaves
+// the database closed.
 func (d *database) open() error {
 	if err := d.wait(); err != nil || d.db != nil {
 		return err
@@ -89,12 +90,12 @@ func (d *database) openPebble() error {
 	return d.openLocked(lock)
 }
 
-// openLocked opens the database under its lock, and releases the lock if that fails.
+// openLocked opens the database with a directory lock that is already held. It releases the lock on failure.
 func (d *database) openLocked(lock *pebble.Lock) error {
 	db, err := pebble.Open(d.dir, d.options(lock))
 	if err != nil {
 		d.budget.release(d)
-		_ = lock.Close() // the first error matters
+		_ = lock.Close() // report the error from Open instead
 		return d.classify(err)
 	}
 	d.lock = lock
@@ -102,7 +103,8 @@ func (d *database) openLocked(lock *pebble.Lock) error {
 	return nil
 }
 
-// resize opens the database anew if its share of the budget has changed, since Pebble cannot change the size of its memtables.
+// resize reopens the database if its share of the budget has changed, because Pebble cannot resize the memtables of an open
+// database.
 func (d *database) resize(subjects int64) error {
 	if err := d.open(); err != nil || !d.budget.isResized(d, subjects) {
 		return err
@@ -112,35 +114,37 @@ func (d *database) resize(subjects int64) error {
 	}
 
 	d.start(func() error {
-		_ = d.db.Close() // all is flushed, and opening it shows any damage
+		_ = d.db.Close() // already flushed, and reopening reveals any damage
 		d.db = nil
 		return d.openLocked(d.lock)
 	})
 	return d.wait()
 }
 
-// options acquires the store's share of the budget.
+// options returns the options for Pebble. It acquires the store's share of the budget, which the caller must release.
 func (d *database) options(lock *pebble.Lock) *pebble.Options {
 	o := &pebble.Options{
 		Lock:                        lock,
-		DisableWAL:                  true, // the file of leaves replaces it
+		DisableWAL:                  true, // the leaves file serves as the WAL
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		L0CompactionThreshold:       8, // four sublevels: each costs a read for each leaf, but a compaction rewrites the next level
+		L0CompactionThreshold:       8, // four sublevels: more would slow reads, fewer would mean more compactions
 		L0StopWritesThreshold:       32,
 		Logger:                      quietLogger{},
 	}
 	o.Cache, o.MemTableSize = d.budget.acquire(d)
 	d.disk.Configure(o)
 
-	// Hashes do not compress. Reads are of ranges, which Bloom filters do not help.
+	// Disable compression, because hashes do not compress. There are no Bloom filters either, because they do not help range
+	// reads.
 	for i := range o.Levels {
 		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
 	}
 	return o
 }
 
-// classify turns an error of opening or reading into ErrDamaged, unless the system has caused it. A missing file is damage.
+// classify converts an error from opening or reading the database into ErrDamaged, unless it is an OS error. A missing file does
+// count as damage.
 func (d *database) classify(err error) error {
 	if errors.Is(err, ErrDamaged) {
 		return err
@@ -163,7 +167,8 @@ func (d *database) flush() error {
 	return d.wait()
 }
 
-// close flushes and closes the database. If the disk fails, close returns its error, and finishes when the disk works again.
+// close flushes and closes the database. If the disk is failing, close returns the disk's error, and finishes in the background
+// once the disk recovers.
 func (d *database) close() error {
 	err := d.flush()
 	if _, diskErr := d.disk.State(); diskErr != nil && !errors.Is(err, ErrDamaged) {
@@ -178,7 +183,7 @@ func (d *database) closeAfterRecovery() {
 	if d.db != nil {
 		_ = d.db.Flush() // so that no write is waiting for space when the disk is closed
 	}
-	_ = d.closeNow() // close has reported the disk's error
+	_ = d.closeNow() // close has already reported the disk error
 }
 
 func (d *database) finishPending() {
@@ -203,13 +208,13 @@ func (d *database) closeNow() error {
 	return pebbledisk.PlainError(errors.Join(closeErr, unlockErr))
 }
 
-// quietLogger is Pebble's logger. The store learns what matters from events and errors.
+// quietLogger discards Pebble's log messages. The store detects problems through Pebble's events and errors instead.
 type quietLogger struct{}
 
 func (quietLogger) Infof(string, ...any)  {}
 func (quietLogger) Errorf(string, ...any) {}
 
-// Fatalf must not return. Pebble calls it when it cannot write its manifest for another cause than a full disk.
+// Fatalf must not return. Pebble calls it when writing its manifest fails for any reason other than a full disk.
 func (quietLogger) Fatalf(format string, args ...any) {
 	panic("the auditor's state cannot be written: " + fmt.Sprintf(format, args...))
 }

@@ -1,15 +1,15 @@
 package auditstore
 
-// This file has the format of the rows. Integers are big-endian.
+// This file defines the row format. Integers are big-endian.
 //
 //	key                          value
 //	b ‖ name of a bucket         hash of the bucket (see merkle.SaveBucket)
 //	h                            the head: version 1 ‖ fixedHead ‖ commitments of the policies, 32 bytes each
-//	r                            Recheck
+//	r                            RecheckProgress
 //	s ‖ subject 32               opening 41 ‖ note 14
 //	t ‖ level 1 ‖ index 8        hashes of a tile of the log, from level 1 on
 //
-// Each value but that of a bucket ends in a CRC-32C of key and value. Pebble's own checksums cover only its files, and no
+// Except for bucket hashes, each value ends in a CRC-32C of key and value. Pebble's own checksums cover only its files, and no
 // Merkle hash covers a note. The buckets are checked against the root in the head.
 
 import (
@@ -29,7 +29,8 @@ const (
 	subjectPrefix = 's'
 	tilePrefix    = 't'
 
-	// formatVersion must rise with any change of the rows or of the rules' notes. Another release then rebuilds the state.
+	// formatVersion must be incremented whenever the row format or audit.SubjectState changes. A release with a different version
+	// then rebuilds the state.
 	formatVersion = 1
 )
 
@@ -45,7 +46,7 @@ func tileKey(level int, index int64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{tilePrefix, byte(level)}, uint64(index))
 }
 
-// rowsWith returns the options of an iterator over the keys with a prefix.
+// rowsWith returns iterator options that select all keys with the given prefix.
 func rowsWith(prefix byte) *pebble.IterOptions {
 	return &pebble.IterOptions{LowerBound: []byte{prefix}, UpperBound: []byte{prefix + 1}}
 }
@@ -54,13 +55,13 @@ func checksum(key, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
 }
 
-// put adds a row with its checksum to a batch. It appends to value.
+// put adds a row and its checksum to batch. It appends the checksum to value, and so may write to its backing array.
 func put(batch *pebble.Batch, key, value []byte) {
 	value = binary.BigEndian.AppendUint32(value, checksum(key, value))
 	_ = batch.Set(key, value, nil) // only an indexed batch can fail
 }
 
-// verified returns the value of a row without its checksum.
+// verified checks the checksum of a stored row, and returns the value without it.
 func verified(key, stored []byte) ([]byte, error) {
 	end := len(stored) - crc32.Size
 	if end < 0 || binary.BigEndian.Uint32(stored[end:]) != checksum(key, stored[:end]) {
@@ -69,7 +70,7 @@ func verified(key, stored []byte) ([]byte, error) {
 	return stored[:end], nil
 }
 
-// get returns the value of a row with a checksum. It is nil if there is no such row.
+// get returns the value of a checksummed row, or nil if the row does not exist.
 func (d *database) get(key []byte) ([]byte, error) {
 	if err := d.open(); err != nil {
 		return nil, err

@@ -1,11 +1,11 @@
-// Package auditstore keeps an auditor's state for one log in Pebble: what the rules know of each subject, the hashes of the
-// map's buckets, and the upper tiles of the log. The state is a cache. Package auditor can rebuild it from its file of leaves,
-// and does so after any error of the kind ErrDamaged.
+// Package auditstore keeps an auditor's state for one log in Pebble: the audit state of each subject, the hashes of the map's
+// buckets, and the log's tiles above level 0. The state is a cache. Package auditor can rebuild it from its leaves file, and does
+// so after any ErrDamaged.
 //
-// As in a node, only the top of the map is in memory, at about 7 bytes for each subject (merkle.Map). Each update reads the
-// buckets that it changes, and checks them against that top.
+// As in a registry node, only the top of the map is in memory, at about 7 bytes per subject (merkle.Map). Each update reads the
+// buckets that it changes, and verifies them against the in-memory hashes.
 //
-// Start reading at update.go. rows.go has the format.
+// Start reading at update.go. rows.go defines the format.
 package auditstore
 
 import (
@@ -30,13 +30,13 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
-// Head says which leaves the state covers. It is zero for an empty state.
+// Head records the position in the log up to which the state is built. It is zero for an empty state.
 type Head struct {
 	audit.Position
 	LogRoot merkle.Hash
-	Purpose [32]byte // chosen by the caller, to recognise a state that it has built for one job
+	Purpose [32]byte // opaque tag by which the caller recognises why it built this state
 
-	// The store maintains these.
+	// Subjects and mapRoot are set by the store, not by the caller.
 	Subjects int64
 	mapRoot  merkle.Hash
 }
@@ -46,15 +46,15 @@ type Store struct {
 	db      *database
 	head    Head
 	top     merkle.Map // set by LoadMap
-	flushed int64      // the head's size at the last flush that the store has asked for
+	flushed int64      // head.Size when the last flush was started
 }
 
-// New returns the store in dir. It does no I/O.
+// New returns a Store for the directory dir. It does no I/O.
 func New(on vfs.FS, dir string, budget *Budget) *Store {
 	return &Store{db: newDatabase(on, dir, budget)}
 }
 
-// Open opens or creates the store, and reads its head. It may be called again.
+// Open opens or creates the store, and reads its head. It is safe to call more than once.
 func (s *Store) Open() error {
 	if err := s.db.open(); err != nil {
 		return err
@@ -69,7 +69,8 @@ func (s *Store) Open() error {
 	return err
 }
 
-// LoadMap reads the top of the map, which Begin needs. It reads one short row for about eleven subjects.
+// LoadMap loads the top of the map into memory, and must be called before Begin. It reads one short row per bucket of about
+// eleven subjects.
 func (s *Store) LoadMap(ctx context.Context) error {
 	if err := s.db.open(); err != nil {
 		return err
@@ -115,13 +116,13 @@ func (s *Store) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, err
 }
 
-// Recheck is the position of the pass that checks the file of leaves.
+// RecheckProgress is the position of the background pass that verifies the auditor's leaves file.
 type Recheck struct {
 	NextTile int64
 	Finished int64 // Unix time at which the last pass ended
 }
 
-// Recheck returns the last position that was set.
+// RecheckProgress returns the value last stored by SetRecheckProgress, or the zero value.
 func (s *Store) Recheck() (r Recheck, _ error) {
 	value, err := s.db.get(recheckKey)
 	if err != nil || value == nil {
@@ -133,7 +134,7 @@ func (s *Store) Recheck() (r Recheck, _ error) {
 	return r, nil
 }
 
-// SetRecheck stores the position. It becomes durable with the next flush.
+// SetRecheckProgress stores r. It becomes durable with the next flush.
 func (s *Store) SetRecheck(r Recheck) error {
 	if err := s.db.open(); err != nil {
 		return err
@@ -159,11 +160,11 @@ func (s *Store) Flush() error {
 	return s.db.flush()
 }
 
-// maxTail is how many leaves an auditor that has caught up must replay after a crash, at most. That takes about a second.
-// Fewer would mean more flushes, and each of them causes a compaction of random keys.
+// maxTail limits how many leaves an up-to-date auditor must replay after a crash. Replaying that many takes about a second. A
+// lower limit would mean more flushes, each of which causes a compaction, because the keys are random.
 const maxTail = 16 << 10
 
-// LimitTail starts a flush if a crash would lose more than maxTail leaves.
+// FlushIfBehind starts a background flush if at least maxTail leaves have been committed since the last flush.
 func (s *Store) LimitTail() error {
 	if s.head.Size-s.flushed < maxTail {
 		return nil
@@ -181,7 +182,7 @@ func (s *Store) LimitTail() error {
 	return nil
 }
 
-// CopyTo copies an open store to dir, which must not exist. The copy shares the tables through hard links.
+// CopyTo copies an open store to dir, which must not exist. Pebble's table files are hard-linked, not duplicated.
 func (s *Store) CopyTo(dir string) error {
 	if err := s.Flush(); err != nil {
 		return err
@@ -202,5 +203,6 @@ func (s *Store) Discard() error {
 	return pebbledisk.PlainError(old.fs.RemoveAll(old.dir))
 }
 
-// Close flushes and closes the store. If the disk fails, Close returns its error, and finishes when the disk works again.
+// Close flushes and closes the store. If the disk is failing, Close returns the disk's error, and finishes in the background once
+// the disk recovers.
 func (s *Store) Close() error { return s.db.close() }

@@ -9,16 +9,16 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Update changes some subjects in memory, until Store.Commit stores them. It may be dropped instead.
+// Update holds in-memory changes to some subjects until Store.Commit writes them. To abandon an Update, just drop it.
 type Update struct {
 	rows   loadedRows
 	top    merkle.Map
-	edited []merkle.Key  // since top was computed
-	batch  *pebble.Batch // has the hashes of the buckets that have changed
+	edited []merkle.Key  // subjects edited since top was computed
+	batch  *pebble.Batch // holds the new hashes of changed buckets
 }
 
-// Begin starts an update that may edit these subjects. It sorts keys. The update holds about 2 KB for each of them. Any earlier
-// update must have been committed or dropped.
+// Begin starts an update that may edit the subjects in keys, and sorts keys in place. The update uses about 2 KB of memory per
+// key. Any earlier update must have been committed or abandoned.
 func (s *Store) Begin(keys []merkle.Key) (*Update, error) {
 	if err := s.db.resize(s.head.Subjects); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (s *Store) Begin(keys []merkle.Key) (*Update, error) {
 	return u, nil
 }
 
-// Edit implements audit.Subjects for a key that Begin was given. The zero Opening removes the subject.
+// Edit implements audit.Subjects. k must be one of the keys passed to Begin. Setting the Opening to zero deletes the subject.
 func (u *Update) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) {
 	r := u.rows.row(k)
 	r.changed = true
@@ -54,8 +54,8 @@ func (u *Update) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) {
 	return &r.opening, &r.note
 }
 
-// Root returns the root of the map. It fails if a bucket with an edited subject does not match the map. So what a caller has
-// concluded from the edited subjects is reliable only after Root.
+// Root returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not match
+// the map. The values that Edit has returned are therefore verified only once Root succeeds.
 func (u *Update) Root() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)
@@ -85,7 +85,7 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 	return u.batch.Set(key, hash[:], nil)
 }
 
-// Commit stores an update, with the head after it and the hashes that the log has gained. It does not wait for the disk.
+// Commit writes u, the new head, and the log's new tile hashes (pieces) in one batch. It does not wait for the disk.
 func (s *Store) Commit(u *Update, head Head, pieces []merkle.Piece) (err error) {
 	head.mapRoot, err = u.Root()
 	if err != nil {
@@ -107,7 +107,7 @@ func (s *Store) Commit(u *Update, head Head, pieces []merkle.Piece) (err error) 
 	return nil
 }
 
-// putSubjects adds the changed subjects to the batch, and returns by how many the map has grown.
+// putSubjects adds the changed subjects to the batch, and returns the net change in the number of subjects.
 func (u *Update) putSubjects() (added int64) {
 	value := make([]byte, 0, 64)
 	for _, b := range u.rows.buckets {
@@ -132,7 +132,7 @@ func (u *Update) putSubjects() (added int64) {
 	return added
 }
 
-// putTiles appends pieces to their tiles. Level 0 is not stored, because the leaves give it.
+// putTiles appends pieces to their tiles. Level 0 is not stored, because it can be computed from the leaves.
 func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.Piece) error {
 	for _, p := range pieces {
 		if p.Level == 0 {
@@ -143,7 +143,7 @@ func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.Piece) error {
 			return err
 		}
 
-		kept := hashes[:p.At*len(merkle.Hash{})] // after a rewind, the hashes of the former log follow
+		kept := hashes[:p.At*len(merkle.Hash{})] // drop any hashes of the former log that a rewind has left
 		put(batch, tileKey(p.Level, p.Index), append(kept, p.Hashes...))
 	}
 	return nil
