@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// fileEvery is how long the clock uses a value before it reads the file again.
+// offsetCacheTTL is how long the clock caches its offset before it reads the file again.
 const fileEvery = 20 * time.Millisecond
 
-// wrong is what the file said when it was read: by how much the wall clock is wrong.
+// clockOffset is a wall clock offset, with the time at which it was read from the file.
 type wrong struct {
 	looked time.Time
 	by     time.Duration
 }
 
-// fileClock has the clocks of this machine, but its wall clock is wrong. A file says by how much: a decimal
-// number of seconds, negative for a clock that is behind. Without the file the clock is right.
+// fileClock is the machine's clock, with an offset added to the wall time. The file at path holds the offset as a decimal number
+// of seconds, negative for a clock that is behind. If the file is missing, the offset is zero.
 type fileClock struct {
 	clock.Machine
 	path string
@@ -49,7 +49,7 @@ func read(path string, before *wrong) time.Duration {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return 0
-	case err == nil && len(text) == 0 && before != nil: // it is being written
+	case err == nil && len(text) == 0 && before != nil: // the file is being rewritten
 		return before.by
 	case err == nil && len(text) == 0:
 		return 0

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// fileClock is wrong by the number of seconds in a file, and follows changes of that file.
+// fileClock is offset by the number of seconds in a file, and picks up changes to that file.
 func TestFileClockAppliesOffsetFromFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "clock")
 	c := &fileClock{path: file}
 	for _, tt := range []struct {
-		text string // seconds
+		text string // offset in seconds
 		by   time.Duration
 	}{
 		{"", 0},

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// unconfirmed makes a node confirm its leadership to itself. If a leader was paused and another was elected
-// meanwhile, the old leader then answers reads with old data, and refuses writes because of its old state.
+// skipLeaderConfirmation makes a node reply to its own leadership confirmations. A leader that was paused and deposed meanwhile
+// then serves stale reads, and rejects writes based on its stale state.
 func unconfirmed(c *cluster.Config) {
 	if c.Net != nil {
 		c.Net = selfConfirmed{c.Net}

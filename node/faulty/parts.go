@@ -1,9 +1,8 @@
-// Package faulty has faulty parts for real nodes. scripts/e2e/chaos uses a wrong clock as a fault that a registry
-// must bear. It takes guards out of a node, such as the sync of its log, to show that it notices when one is
-// missing.
+// Package faulty injects faults into real nodes, for scripts/e2e/chaos. It provides a skewed clock, which a registry must
+// tolerate. It can also disable safety mechanisms ("guards"), such as the Raft log's fsync, to prove that the chaos test detects
+// their absence.
 //
-// Only a dcann that is built with the tag chaos has this package. Apart from these parts, its nodes have the
-// same code as any other.
+// Only a dcann built with the chaos tag includes this package. Its nodes otherwise run the same code as any other build.
 package faulty
 
 import (
@@ -19,22 +18,22 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// The variables of the environment that Parts reads.
+// The environment variables that PartsFromEnv reads.
 const (
-	clockVariable  = "DCANN_CHAOS_CLOCK"      // a file that says by how much the wall clock is wrong
-	guardsVariable = "DCANN_CHAOS_GUARDS_OFF" // guards that the node lacks, separated by commas
-	spoilVariable  = "DCANN_CHAOS_SPOIL"      // a file for spoilSignatures
+	clockVariable  = "DCANN_CHAOS_CLOCK"      // path of a file with the wall clock's offset
+	guardsVariable = "DCANN_CHAOS_GUARDS_OFF" // comma-separated guards to disable
+	spoilVariable  = "DCANN_CHAOS_SPOIL"      // path of the control file of corruptSignatures
 )
 
-// guards maps the name of each guard to the function that takes it out of a node.
+// guards maps the name of each safety mechanism to the function that disables it.
 var guards = map[string]func(*cluster.Config){
 	"confirm": unconfirmed,
 	"flush":   unflushed,
 	"fsync":   unsynced,
 }
 
-// Parts returns the parts of a node that the environment asks for. It panics if the environment names an
-// unknown guard.
+// PartsFromEnv returns the faulty node components that the environment selects. It panics if the environment names an unknown
+// guard.
 func Parts(getenv func(string) string) (p node.Parts) {
 	if path := getenv(clockVariable); path != "" {
 		p.Clock = &fileClock{path: path}
@@ -59,7 +58,7 @@ func Parts(getenv func(string) string) (p node.Parts) {
 	return p
 }
 
-// unsynced makes a node acknowledge what it has written to its Raft log before that is on the disk.
+// skipLogSync makes a node acknowledge Raft log writes before they are synced to disk.
 func unsynced(c *cluster.Config) {
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		o := boltlog.Options(2 * settingtag.WithDefaults(cluster.Settings{}).LogBytes)
@@ -68,14 +67,14 @@ func unsynced(c *cluster.Config) {
 	}
 }
 
-// unflushed cuts the Raft log wherever Raft asks, without making the state durable before.
+// skipStateFlush lets Raft truncate its log without flushing the state to disk first.
 func unflushed(c *cluster.Config) {
 	c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, trans raft.Transport) (*raft.Raft, error) {
 		return cluster.StartRaft(conf, lazyMachine{machine.(raft.BatchingFSM)}, log.(*raftlog.Guarded).Log, stable, snaps, trans)
 	}
 }
 
-// lazyMachine makes snapshots that do not make the state durable.
+// lazyMachine is an FSM whose snapshots do not flush the state.
 type lazyMachine struct{ raft.BatchingFSM }
 
 func (lazyMachine) Snapshot() (raft.FSMSnapshot, error) { return lazySnapshot{}, nil }

@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// spoilSignatures makes a leader log a chosen operation with a bad signature. The file at path has a mode, a space and the
-// operation's text:
+// corruptSignatures makes a leader append a chosen operation to its Raft log with a corrupt signature. The file at path holds a
+// mode, a space and the operation's text:
 //
-//   - With "forge", the leader applies the operation itself, as one that skips the check of signatures would.
+//   - With "forge", the leader still applies the operation, like a leader that skips signature checks.
 //   - With "damage", the entry changes in the leader's memory after it was encoded.
 func spoilSignatures(path string) func(*cluster.Config) {
 	return func(c *cluster.Config) {
 		c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore,
 			trans raft.Transport) (*raft.Raft, error) {
-			// Without the usual cache of entries, the followers get what the log has.
+			// Omit the usual entry cache, so that followers receive the corrupted entries from the Raft log.
 			return raft.NewRaft(conf, machine, spoilingLog{log.(*raftlog.Guarded), path}, stable, snaps, trans)
 		}
 	}
@@ -33,7 +33,7 @@ type spoilingLog struct {
 }
 
 func (l spoilingLog) StoreLogs(entries []*raft.Log) error {
-	order, _ := os.ReadFile(l.path) // without the file, nothing is spoiled
+	order, _ := os.ReadFile(l.path) // a missing file disables the corruption
 	mode, operation, found := strings.Cut(strings.TrimSpace(string(order)), " ")
 
 	entries = slices.Clone(entries)

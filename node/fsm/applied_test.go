@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each waiter returns once the applied index has reached its own, and none stays registered.
+// Each waiter returns once the applied index reaches the index that it waits for, and no waiter stays registered.
 func TestAppliedIndexWakesWaiters(t *testing.T) {
 	t.Parallel()
 	var a appliedIndex

@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// A crash can leave other states and snapshots beside the active state. The next start removes them,
-// because they take space: a snapshot holds on to files that the state has long replaced.
+// A crash can leave other states and snapshots beside the active state. The next start removes them, because they waste disk
+// space: a snapshot keeps files that the state replaced long ago.
 func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	t.Parallel()
 
-	// The active state is either the one that a new node begins with, or one received at index 9 and term 1.
+	// The active state is either a new node's initial state, or a snapshot installed at index 9 and term 1.
 	for _, active := range []string{firstState, statePrefix + "9-1-1"} {
 		t.Run(active, func(t *testing.T) {
 			t.Parallel()
@@ -34,8 +34,8 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 				}
 			}
 
-			// Beside the log and the active state, make two snapshots, an unused state, a partial state and a temporary
-			// pointer.
+			// Beside the Raft log and the active state, create two snapshots, an unused state, a partial state and a temporary
+			// pointer file.
 			for _, name := range []string{
 				"raft", active, firstState, // the first state may have been active before
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),

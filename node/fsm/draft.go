@@ -9,18 +9,19 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Draft is the state of a restore that is under way. Unlike a node's state, it can return to an earlier entry.
+// Draft is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
 type Draft struct {
-	*state.Store // Rewind replaces it
+	*state.Store // replaced by Rewind
 
-	// Shared is set by whoever applies entries that differ from the original registry's. It is nil if all are the same.
+	// SharedPrefix is the part of the history that matches the original registry's. The caller sets it when it applies entries
+	// that differ from the original. It is nil if nothing differs.
 	Shared *Prefix
 
 	dir     string
 	options state.Options
 }
 
-// Prefix is a part of a registry's history: the journal entries before Position, and the Raft entries up to Index.
+// Prefix is the beginning of a registry's history: the log entries before Position, and the Raft entries up to Index.
 type Prefix struct{ Position, Index uint64 }
 
 // OpenDraft opens the state in dir. o.FS must be set.
@@ -32,13 +33,13 @@ func OpenDraft(dir string, o state.Options) (*Draft, error) {
 	return &Draft{Store: store, dir: dir, options: o}, nil
 }
 
-// markDir has a name that OpenDir and RemoveAll remove after a crash.
+// savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAll clean it up after a crash.
 func (d *Draft) markDir() string { return d.dir + partial }
 
 func (d *Draft) markedState() string { return d.options.FS.PathJoin(d.markDir(), "state") }
 
-// Mark keeps a snapshot of the state for Rewind. It returns an empty file for the caller's notes, which the caller must close. Unmark
-// and Close remove both.
+// SetSavepoint takes a snapshot of the state for Rewind. It returns an empty scratch file, which the caller must close.
+// ReleaseSavepoint and Close remove both the snapshot and the file.
 func (d *Draft) Mark() (vfs.File, error) {
 	fs := d.options.FS
 	if err := fs.MkdirAll(d.markDir(), 0o700); err != nil {
@@ -50,10 +51,11 @@ func (d *Draft) Mark() (vfs.File, error) {
 	return fs.Create(fs.PathJoin(d.markDir(), "notes"), vfs.WriteCategoryUnspecified)
 }
 
-// Unmark frees the disk space of the mark.
+// ReleaseSavepoint removes the savepoint from the disk.
 func (d *Draft) Unmark() error { return d.options.FS.RemoveAll(d.markDir()) }
 
-// Rewind discards all entries since Mark. It works once for each mark. After an error, only Close may be called.
+// Rewind discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be
+// called.
 func (d *Draft) Rewind() error {
 	fs := d.options.FS
 	err := d.Store.Close()
@@ -76,7 +78,7 @@ func (d *Draft) Rewind() error {
 	return err
 }
 
-// Close closes the state, and removes the mark.
+// Close closes the state, and removes the savepoint.
 func (d *Draft) Close() (err error) {
 	if d.Store != nil {
 		err = d.Store.Close()

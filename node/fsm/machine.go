@@ -47,7 +47,6 @@ func New(st *state.Store, dir *Dir, node Node) *Machine {
 	return m
 }
 
-// Snapshots returns the snapshot store for Raft.
 func (m *Machine) Snapshots() *Snapshots { return m.snaps }
 
 // Applied returns the index of the last entry whose effects are visible in the state.
@@ -59,7 +58,7 @@ func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) 
 	return m.applied.wait(ctx, quit, index)
 }
 
-// Applying reports whether entries are being applied.
+// IsApplying reports whether entries are being applied.
 func (m *Machine) Applying() bool { return m.applying.Load() }
 
 // Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
@@ -71,10 +70,10 @@ type Progress struct {
 // Progress returns the current Progress. Two equal results mean that the node has made no progress in between.
 func (m *Machine) Progress() Progress { return Progress{m.applied.load(), m.snaps.waitingSince.Load()} }
 
-// AwaitsSender reports whether this node is waiting for the next bytes of a snapshot.
+// IsWaitingForSnapshotData reports whether this node is waiting for the next bytes of a snapshot.
 func (m *Machine) AwaitsSender() bool { return m.snaps.waitingSince.Load() != 0 }
 
-// Unflushed returns approximately how many bytes of entries were applied since the last Flush.
+// UnflushedBytes returns the approximate size of the entries applied since the last Flush.
 func (m *Machine) Unflushed() int64 { return m.unflushed.Load() }
 
 // Flush makes the applied entries durable.
@@ -147,9 +146,9 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &flushSnapshot{st: m.st, index: index}, nil
 }
 
-// Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, and
-// r only identifies it. Restore durably marks the snapshot as the state to open next. The current state takes no more
-// entries, and the node stops, so that it can be reopened on the new state.
+// Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, and r only
+// identifies it. Restore durably records the snapshot as the state to open next. The current state accepts no more entries, and
+// the node stops, so that it can be reopened on the new state.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())

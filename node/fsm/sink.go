@@ -18,11 +18,11 @@ type sink struct {
 	id                 string
 	index, term        uint64
 	configuration      []byte // the encoded Raft configuration
-	configurationIndex uint64 // index of that configuration
+	configurationIndex uint64 // Raft index of the configuration
 
 	receiver *archive.Receiver // nil until something is written
 	name     string            // the directory that receiver unpacks to
-	partial  *trackedSnapshot  // the directory that it uses until the end
+	partial  *trackedSnapshot  // the receiver's temporary directory
 	size     int64             // bytes received
 	closed   bool
 }
@@ -30,7 +30,7 @@ type sink struct {
 // ID implements raft.SnapshotSink.
 func (s *sink) ID() string { return s.id }
 
-// Write implements raft.SnapshotSink. It takes the next bytes of a snapshot from another node.
+// Write implements raft.SnapshotSink. It receives the next bytes of a snapshot from another node.
 func (s *sink) Write(p []byte) (int, error) {
 	if s.receiver == nil {
 		if err := s.startReceiving(); err != nil {
@@ -38,8 +38,8 @@ func (s *sink) Write(p []byte) (int, error) {
 		}
 	}
 
-	// waitingSince records since when this node has been waiting for the sender, to detect a stalled transfer. Clear it
-	// during the write, because time spent on the local disk is not the sender's fault.
+	// waitingSince records when this node began waiting for the sender, to detect a stalled transfer. Clear it during the write,
+	// because time spent on the local disk is not the sender's fault.
 	s.snaps.waitingSince.Store(0)
 	n, err := s.receiver.Write(p)
 	s.size += int64(n)
@@ -74,7 +74,7 @@ func (s *sink) startReceiving() error {
 	return nil
 }
 
-// ReceiveReserve is how many bytes of the disk must stay free when a snapshot is received.
+// ReceiveReserve is how many bytes of disk space must stay free when a snapshot is received.
 const ReceiveReserve = 64 << 20
 
 // Cancel implements raft.SnapshotSink.
@@ -115,7 +115,7 @@ func (s *sink) Close() error {
 func (s *sink) finishReceiving() error {
 	d := s.snaps.dir
 	h, err := s.receiver.Finish()
-	_ = d.removeSnapshot(s.partial) // it is gone, unless that has failed; ExpireSnapshots then reports it
+	_ = d.removeSnapshot(s.partial) // ExpireSnapshots retries and reports a failed removal
 	if err != nil {
 		return err
 	}

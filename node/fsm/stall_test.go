@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// slowFS is a file system that blocks while it creates files of a received state, until open is closed.
+// slowFS blocks the creation of a received state's files until the channel open is closed.
 type slowFS struct {
 	vfs.FS
 	once          sync.Once
@@ -28,7 +28,7 @@ func (fs *slowFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error)
 	return fs.FS.Create(name, c)
 }
 
-// fakeNode is a node that knows of a term, and never ends.
+// fakeNode is a Node that implements only Term.
 type fakeNode struct {
 	Node
 	term uint64
@@ -78,7 +78,7 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	machine := New(st, stateDir, fakeNode{term: h.Term})
 	snaps := machine.Snapshots()
 
-	// expectStalled checks whether time counts against the sender. It should only while the receiver is waiting for bytes.
+	// expectStalled checks whether the stall timer is running. It should run only while the receiver is waiting for bytes.
 	expectStalled := func(when string, want bool) {
 		t.Helper()
 		if got := machine.AwaitsSender(); got != want {

@@ -86,7 +86,7 @@ func OpenStateSnapshotContext(
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	// The reader may hang, so the files go without it. It then fails to open the next one.
+	// The consumer may hang, so remove the files on expiry without waiting for it. It then fails to open the next file.
 	stop := context.AfterFunc(expiry, func() { _ = d.removeSnapshot(snapshot) })
 	reader := source.Reader()
 	cleanup := func() error {
@@ -115,9 +115,8 @@ func describe(h *archive.Header, st *state.Store) {
 	}
 }
 
-// VerifyCopy detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the hash
-// that the state keeps of its content. It does not block writes to st. If d is nil, there is no place for a snapshot, so it
-// reads st itself.
+// VerifyCopy detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the state's
+// stored content hash. It does not block writes to st. If d is nil, there is no directory for a snapshot, so it reads st itself.
 func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)
@@ -127,7 +126,7 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = d.removeSnapshot(snapshot) }() // ExpireSnapshots reports a failure
+	defer func() { _ = d.removeSnapshot(snapshot) }() // ExpireSnapshots retries and reports a failed removal
 
 	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
 		err := copied.VerifyContent(ctx)

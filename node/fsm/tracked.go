@@ -12,19 +12,19 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// This file tracks the snapshots in a Dir. A snapshot has hard links to the state's tables, so it keeps erased data on the disk
-// after the state has deleted these tables.
+// This file tracks the snapshots in a Dir. A snapshot holds hard links to the state's SSTables, so it keeps erased data on disk
+// after the state has deleted those files.
 
-// errExpired ends the reader of a snapshot that ExpireSnapshots has removed.
+// errExpired is the error that a snapshot's reader gets after ExpireSnapshots has removed the snapshot.
 var errExpired = errors.New("the snapshot of the state kept erased data for too long, and was removed: " +
 	"read it faster, or raise the node's setting erase-within")
 
-// SnapshotInfo describes a snapshot that is on the disk for another node, a backup or a check, or is being received.
+// SnapshotInfo describes a snapshot on disk. It was taken for another node, a backup or a check, or it is being received.
 type SnapshotInfo struct {
-	Name    string // of its directory
+	Name    string // directory name
 	Purpose string // "a backup", for example
 	Created time.Time
-	Clean   uint64 // it holds nothing of what the Raft entries up to this index have erased
+	Clean   uint64 // holds no data erased at or before this Raft index
 }
 
 const purposeBackup = "a backup"
@@ -32,33 +32,32 @@ const purposeBackup = "a backup"
 // IsBackup reports whether the snapshot is for a backup.
 func (s SnapshotInfo) IsBackup() bool { return s.Purpose == purposeBackup }
 
-// String names the snapshot for an operator.
+// String describes the snapshot for operator messages.
 func (s SnapshotInfo) String() string {
 	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))
 }
 
-// snapshotSet has the snapshots of a Dir.
+// snapshotSet is the set of a Dir's snapshots.
 type snapshotSet struct {
 	mu  sync.Mutex
 	all map[*trackedSnapshot]bool
 }
 
-// trackedSnapshot is a snapshot in a Dir.
 type trackedSnapshot struct {
 	SnapshotInfo
 	path   string
-	expire context.CancelCauseFunc // nil for a snapshot that is received; its sender ends it
-	unused bool                    // its reader is done, and it is still here because its removal has failed; guarded by snapshotSet.mu
+	expire context.CancelCauseFunc // nil for an incoming snapshot, which cannot be expired
+	unused bool                    // the reader is done, but the removal failed; guarded by snapshotSet.mu
 }
 
-// takeSnapshot links the files of st into a new directory. The returned context ends when the snapshot expires. The caller must
-// then call removeSnapshot soon, and in any case at last.
+// takeSnapshot hard-links the files of st into a new directory. The returned context is cancelled when the snapshot expires. The
+// caller must call removeSnapshot when it is done, and promptly after an expiry.
 func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, context.Context, error) {
 	path := d.snapshotPath()
 	expiry, expire := context.WithCancelCause(context.Background())
 	snapshot := &trackedSnapshot{path: path, expire: expire}
 
-	// List it before it exists, so that a scrub cannot miss it.
+	// Track the snapshot before creating it, so that an erasure scrub cannot miss it.
 	d.tracked.mu.Lock()
 	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), Clean: st.ScrubStatus().Clean}
 	d.tracked.all[snapshot] = true
@@ -70,7 +69,7 @@ func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, c
 	return snapshot, expiry, nil
 }
 
-// trackIncoming lists the directory of a snapshot from another node, which may hold any erased data.
+// trackIncoming starts tracking the directory of a snapshot from another node. Such a snapshot may hold any erased data.
 func (d *Dir) trackIncoming(name string) *trackedSnapshot {
 	snapshot := &trackedSnapshot{
 		SnapshotInfo: SnapshotInfo{Name: name, Purpose: "this node to catch up", Created: time.Now()},
@@ -83,7 +82,7 @@ func (d *Dir) trackIncoming(name string) *trackedSnapshot {
 	return snapshot
 }
 
-// removeSnapshot removes a snapshot from the disk. It may be called more than once. After an error, the snapshot stays listed.
+// removeSnapshot removes a snapshot from the disk. It may be called more than once. After an error, the snapshot stays tracked.
 func (d *Dir) removeSnapshot(snapshot *trackedSnapshot) error {
 	err := d.fs.RemoveAll(snapshot.path)
 
@@ -105,10 +104,10 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 	return all
 }
 
-// ExpireSnapshots ends each snapshot that is older than maxAge, and holds data that the entries up to the index erasure have
-// erased. Its reader gets an error, and it leaves the disk soon after. ExpireSnapshots returns these snapshots.
+// ExpireSnapshots expires each snapshot that is older than maxAge and may hold data erased at or before the Raft index erasure.
+// The snapshot's reader gets an error, and its files are removed soon after. ExpireSnapshots returns the expired snapshots.
 //
-// It also repeats each removal that has failed, and returns these errors. d may be nil.
+// It also retries failed removals, and returns their errors. d may be nil.
 func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
 	isOverdue := func(s *trackedSnapshot) bool {
 		beingRead := s.expire != nil && !s.unused
@@ -140,7 +139,7 @@ func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*
 	return selected
 }
 
-// inspect opens a snapshot as a database, and calls read with it. The context of read also ends with expiry.
+// inspect opens a snapshot as a database, and calls read with it. The context passed to read is cancelled when ctx or expiry is.
 func (d *Dir) inspect(ctx, expiry context.Context, snapshot *trackedSnapshot, read func(context.Context, *state.Store) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

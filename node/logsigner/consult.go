@@ -15,10 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the check that a new leader makes before it signs a checkpoint (origin, size and root hash) of the
-// registry's transparency log. The origin is the log's name. Witnesses are independent servers that cosign checkpoints and
-// remember the last one. The leader asks them whether they have seen a checkpoint that its own log does not contain. If
-// so, the registry has lost entries, and signing would fork the log. A witness's report of that is called an objection.
+// This file implements the check that a new leader makes before it signs a checkpoint of the registry's log. The leader asks the
+// witnesses whether they have cosigned a checkpoint that its own log does not contain. If so, the registry has lost entries, and
+// signing would fork the log. A witness's report of such a checkpoint is called an objection.
 
 // Consultation is the input of Witnesses.Consult.
 type Consultation struct {
@@ -28,26 +27,28 @@ type Consultation struct {
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
 
-	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a
-	// checkpoint whose signature it accepts. Empty serves for that if there is no Published, or the witness rejects its key.
+	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a checkpoint
+	// whose signature it accepts. Consult sends Empty if Published is empty, or if the witness rejects Published's key.
 	Empty string
 
-	// Sealed reports whether the first size leaves of the log end in a seal, the leaf with which a leader closes each
-	// checkpoint. If they do not, no checkpoint of that size was ever signed. Sealed can be nil.
+	// EndsInSeal reports whether the first size leaves of the log end in a seal. If they do not, no checkpoint of that size was
+	// ever signed. EndsInSeal can be nil.
 	Sealed func(size int64) bool
 }
 
-// ErrAhead means that the log's key has signed a checkpoint which this node's log does not contain.
+// ErrWitnessAhead means that a witness holds a checkpoint, signed with the log's key, which this node's log does not contain.
 var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log.
-// That detects a registry whose disks were all rolled back, before it signs a fork. Of two quorums, it is always
-// the first: if either would do, two signers could each reach one of them. Any witness can object. The first quorum may have
-// been rolled back with the registry, so Consult also waits for the second while working witnesses can complete it.
+// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That detects a
+// registry whose disks were all rolled back, before it signs a fork.
 //
-// If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later
-// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are
-// added to Objections, which the caller must check before it signs.
+// If the trust file has two quorums, Consult always requires the first: if either were enough, two signers could each satisfy a
+// different one. The first quorum's witnesses may have been rolled back together with the registry, so Consult also waits for the
+// second quorum as long as responsive witnesses can complete it. Any witness can object.
+//
+// If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
+// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are added to
+// Objections, which the caller must check before it signs.
 func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	type answer struct {
 		name string
@@ -64,7 +65,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
 
-	agree := map[string]bool{} // by name: the witness has confirmed the log
+	agree := map[string]bool{} // whether each witness, by name, has confirmed the log
 	failures := ""
 	for range all {
 		if ws.trust.IsFirstQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
@@ -75,7 +76,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		agree[a.name] = a.err == nil
 		delete(pending.working, a.name)
 		if a.err != nil && ctx.Err() != nil && ws.trust.IsFirstQuorum(agree) && !ws.trust.IsQuorum(agree) {
-			ws.states[a.name].patience.Store(0) // it hangs, and must not delay the checkpoint a second time
+			ws.states[a.name].patience.Store(0) // the witness hangs, so do not wait for it again
 		}
 		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
@@ -83,8 +84,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 	}
 
-	// ws.ahead is a checkpoint that a witness has shown, in this call or an earlier one, and that was not found in the log.
-	// Look for it again: another leader may have signed it, and this node may have received those entries since.
+	// ws.ahead is a checkpoint that a witness presented, in this call or an earlier one, and that was not found in the log. Look
+	// for it again: another leader may have signed it, and this node may have received those entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
 		lacks, err := q.lacks(*c)
 		if err != nil {
@@ -103,8 +104,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
-// Remember copies what must outlast a change of the list of witnesses from before, the client that ws replaces: a
-// conflicting checkpoint that a witness has shown, and the pauses that witnesses have requested. before can be nil.
+// InheritFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
+// presented, and the Retry-After pauses. before is the client that ws replaces, and can be nil.
 func (ws *Witnesses) Remember(before *Witnesses) {
 	if before == nil {
 		return
@@ -118,8 +119,8 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 	}
 }
 
-// Resume starts from the last published checkpoint, which another leader may have collected. Its cosigners count as working, and
-// the other witnesses as down. Call it before the first request.
+// Resume initializes the witnesses' state from the last published checkpoint, which another leader may have collected. It treats
+// that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
 func (ws *Witnesses) Resume(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
 		ws.states[name].patience.Store(0)
@@ -133,7 +134,7 @@ func (ws *Witnesses) Resume(published proof.Checkpoint) {
 // objectionGrace is how long Consult waits for the other witnesses once it has a quorum.
 const objectionGrace = time.Second
 
-// lacks reports whether the log does not contain the checkpoint c. After an error, the answer is unknown.
+// lacks reports whether the checkpoint c is missing from the log. If there is an error, the result is meaningless.
 func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	if c.Size > q.Next.Size {
 		return true, nil
@@ -148,7 +149,7 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
-// consult asks one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
+// consult queries one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
 // cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
 	latest := make(chan error, 1)
@@ -176,7 +177,7 @@ func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consult
 		return nil
 	}
 
-	// A witness could make up a checkpoint. Only one with the log's own signature proves the conflict.
+	// A witness could fabricate a checkpoint, so only a checkpoint with the log's own signature proves the conflict.
 	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
 		ws.ahead.Store(&c)
 		if lacks {
@@ -214,15 +215,15 @@ func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin st
 	return c, err == nil
 }
 
-// askSize finds out which size a witness has cosigned, and checks it against the log. It sends an old checkpoint with an
-// old size of 0, to which a witness must answer with its real size (status 409 in C2SP tlog-witness).
+// askSize finds out which size a witness has cosigned, and checks it against the log. It submits an earlier checkpoint with an
+// old size of 0, to which a witness must respond with its actual size (status 409 in C2SP tlog-witness).
 func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
 			continue
 		}
 		_, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed})
-		if !errors.Is(err, registry.Forbidden) { // Forbidden: the witness does not know the key, so try the next
+		if !errors.Is(err, registry.Forbidden) { // on Forbidden (unknown key), try the next checkpoint
 			break
 		}
 	}
@@ -230,14 +231,14 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 	size, reported := errors.AsType[wire.WitnessSize](err)
 	switch {
 	case reported && q.neverSigned(int64(size)):
-		const proved = false // the witness has only named a size
+		const proved = false // the witness only claimed a size
 		ws.addObjection(w, q.Next.Origin, int64(size), proved)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case reported:
 		return nil
 	case errors.Is(err, registry.Unverifiable):
-		// The old size of 0 was accepted, so the witness has cosigned nothing. It refuses for another reason: a witness
-		// that also audits the log rejects a checkpoint whose timestamp is old.
+		// The old size of 0 was accepted, so the witness has cosigned nothing. It rejected the request for another reason: an
+		// auditor rejects a checkpoint whose timestamp is old.
 		return nil
 	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
 		return nil
@@ -261,17 +262,17 @@ func (ws *Witnesses) addObjection(w proof.Witness, origin string, size int64, pr
 	ws.objections = merge(ws.objections, Objection{Origin: origin, Witness: w.Name, Key: w.Key, Size: size, Proved: proved})
 }
 
-// Objections returns the objections of witnesses so far. It may be called from any goroutine. An objection is valid only
-// if this node has been the leader throughout, because a later leader signs entries that this node does not have.
+// Objections returns the objections received so far. It may be called from any goroutine. An objection is valid only if this node
+// has been the leader throughout, because a later leader signs entries that this node does not have.
 func (ws *Witnesses) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return slices.Clone(ws.objections)
 }
 
-// EndOverrulings ends the operator's overruling of a witness once that witness has cosigned the log again. While an
-// objection is overruled, the leader ignores it; afterwards, a new objection of the witness counts. kept is the node's
-// store of objections. The error is that of Objections.Add.
+// ExpireOverrules marks each overruled objection in kept as ended, if its witness has cosigned the log again. The leader ignores
+// a witness's objection while it is overruled; once it has ended, a new objection stops signing again. kept is the node's
+// objection store. The error is that of Objections.Add.
 func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

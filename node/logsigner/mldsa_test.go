@@ -48,7 +48,8 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
 
-	// As a new leader does, consult the witness about the published checkpoint, and then ask it to cosign the next one, v.
+	// Like a new leader, first check the published checkpoint with the witness, and then request a cosignature for the next one,
+	// v.
 	published, v := r.Seal(), r.Seal()
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)

@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file stores the objections of witnesses. A witness is an independent server that cosigns the checkpoints (size and
-// root hash) of the registry's transparency log. An objection goes through these stages:
+// This file stores the witnesses' objections: their reports that they have cosigned a checkpoint which the log lacks. An
+// objection goes through these stages:
 //
-//  1. It stands, and the leader signs no checkpoint, because that might fork the log.
-//  2. The operator overrules it, and the leader signs again. Repetitions of the objection are ignored.
-//  3. The witness cosigns the log again, which ends the objection.
+//   1. It is active, and the leader signs no checkpoint, because that might fork the log.
+//   2. The operator overrules it, and the leader signs again. Repetitions of the objection are ignored.
+//   3. The witness cosigns the log again, which ends the objection.
 //
 // If the same witness objects after that, the new objection is of the next generation, and starts at stage 1.
 
@@ -27,7 +27,7 @@ import (
 // As an error, it tells the operator what to do.
 type Objection struct {
 	Origin  string `json:"origin"`  // the log's name
-	Witness string `json:"witness"` // name in the trust file
+	Witness string `json:"witness"` // the witness's name in the trust file
 	Key     string `json:"key"`     // the witness's key
 	Size    int64  `json:"size"`    // the size that the witness has cosigned
 
@@ -35,9 +35,9 @@ type Objection struct {
 	Proved bool `json:"proved,omitzero"`
 	// Overruled is true if the operator has declared the witness wrong. It is never set together with Proved.
 	Overruled bool `json:"overruled,omitzero"`
-	// Ended is true if the witness has cosigned the log since it was overruled. Its next objection counts again.
+	// Ended is true if the witness has cosigned the log since it was overruled. A new objection from it stops signing again.
 	Ended bool `json:"ended,omitzero"`
-	// Earlier is the generation: the number of this witness's earlier objections that were overruled and have ended.
+	// Generation is the number of this witness's earlier objections that were overruled and have ended.
 	Earlier uint64 `json:"earlier,omitzero"`
 }
 
@@ -52,14 +52,14 @@ func (o Objection) Error() string {
 		o.Witness, o.Size, newLog)
 }
 
-// same reports whether both are the same kind of objection by one witness to one log.
+// same reports whether both objections have the same log, witness and value of Proved.
 func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge returns a copy of known, extended by the objections in more. It keeps one objection for each log, witness and value
-// of Proved: that of the latest generation, at the latest stage. So nodes that exchange their lists in any order converge
-// on the same objections.
+// merge returns a copy of known with the objections in more added. For each log, witness and value of Proved, it keeps only the
+// objection with the latest generation and stage. So nodes that exchange their lists in any order converge on the same
+// objections.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
@@ -77,18 +77,18 @@ func merge(known []Objection, more ...Objection) []Objection {
 	return known
 }
 
-// Objections stores the objections that a node knows in a file. They must survive a restart: once the log has grown past
-// the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
+// Objections is a node's file-backed store of witness objections. They must survive a restart: once the log has grown past the
+// size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
 type Objections struct {
 	path string
 
 	mu      sync.Mutex // also held while the file is written, which is rare
 	all     []Objection
 	readErr error // why the file could not be read; such a file is never overwritten
-	dirty   bool  // all has changes that are not in the file
+	dirty   bool  // the field all has unsaved changes
 }
 
-const objectionsVersion = 1 // of the file's format
+const objectionsVersion = 1 // file format version
 
 type objectionsFile struct {
 	V          int         `json:"v"` // objectionsVersion
@@ -124,7 +124,7 @@ func (s *Signer) OpenObjections() *Objections {
 	return o
 }
 
-// Of returns the objections to the log with this origin, including overruled ones.
+// ForOrigin returns the objections to the log with this origin, including overruled ones.
 func (s *Objections) Of(origin string) []Objection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,7 +144,7 @@ func (s *Objections) Active(origin string, received ...Objection) []Objection {
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add stores objections from Active or from another node. If it returns nil, all objections ever added are on disk.
+// Add stores objections that Active returned or that another node sent. If it returns nil, all objections ever added are on disk.
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An objection is a witness's claim that it has seen another history of the log. The operator can overrule a mere
-// claim, but not one with a proof. Each step opens the file anew, as after a restart.
+// An objection is a witness's claim that it has seen another history of the log. The operator can overrule it unless it comes
+// with a proof. Each step reopens the file, as after a restart.
 func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	t.Parallel()
 	n := &Signer{Guard: filepath.Join(t.TempDir(), "guard")}
@@ -47,7 +47,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	}
 }
 
-// A file of objections that is truncated, or of a newer format, gives an error and is not overwritten.
+// An objections file that is truncated, or has a newer format, causes an error and is not overwritten.
 func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
@@ -83,7 +83,7 @@ func TestGuardFileVersions(t *testing.T) {
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
 
-	// The fields of Last are epoch, size and the index of the Raft configuration. An unknown version gives nil.
+	// The expected values are the timeline number, the size and the Raft configuration index. An unknown version yields nil.
 	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
 		n := &Signer{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
 		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {

@@ -8,10 +8,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: that of its own witnesses, and
-// then that of the root zone (proof.Trust.WithWitnessesOf). Each has its own clients, and a checkpoint is published only once.
+// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: the first is that of its own
+// witnesses, and the second that of the root zone (proof.Trust.WithWitnessesOf). Different clients require each quorum, but a
+// checkpoint is published only once.
 
-// reportedAttempts is after how many failed requests a witness counts as down. One failure may be a broken connection.
+// reportedAttempts is the number of failed requests after which a witness is considered down. A single failure may be just a
+// broken connection.
 const reportedAttempts = 2
 
 // Round collects the cosignatures for one checkpoint.
@@ -19,16 +21,16 @@ type Round struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
 	began      time.Time
-	awaited    map[string]bool          // the witnesses that were prompt last time, and have not answered yet
-	working    map[string]time.Duration // how long after began a second quorum waits for each witness; 0 if it is down
+	awaited    map[string]bool          // witnesses that were fast last time, and have not responded yet
+	working    map[string]time.Duration // each witness's second-quorum timeout, from began; 0 if it is down
 	answers    chan cosignature
 }
 
 // Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. A cosignature whose time is
 // more than proof.MaxSkew from the checkpoint's is included, but does not count. Call Wait only once.
 //
-// Wait waits for the first quorum until ctx is done. It waits for the second only while working witnesses can complete it, so
-// that their outage does not delay the clients of the first.
+// Wait waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete it,
+// so that an outage there does not delay clients that need only the first.
 func (r *Round) Wait(ctx context.Context) (cosigned string, signers map[string]bool) {
 	cosigned = r.checkpoint.Note
 	signers = map[string]bool{}
@@ -68,8 +70,8 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, signers map[string]b
 	}
 }
 
-// waitForSecondQuorum returns the time until the next working witness counts as down. It returns 0 if signers are a quorum
-// already, or if the working witnesses cannot make them one.
+// waitForSecondQuorum returns how much longer to wait for the second quorum, which is until the next working witness times out.
+// It returns 0 if signers already satisfy all quorums, or if the working witnesses cannot complete them.
 func (r *Round) waitForSecondQuorum(signers map[string]bool) time.Duration {
 	expected := maps.Clone(signers)
 	wait := QuorumWait

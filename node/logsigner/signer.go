@@ -30,7 +30,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Signer signs for one node. Only one goroutine at a time may call Sign.
+// Signer signs checkpoints for one node. Only one goroutine at a time may call Sign.
 type Signer struct {
 	Host  string     // the operator's part of the origin: see CheckHost
 	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
@@ -39,8 +39,8 @@ type Signer struct {
 
 // Log is the node's stored copy of the transparency log.
 type Log interface {
-	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have another.
-	// Any other error says nothing about the root.
+	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have a different root. After any
+	// other error, the root is unknown.
 	Holds(size int64, root merkle.Hash) error
 	// ProveConsistency returns the consistency proof from the first size leaves to the checkpoint c.
 	ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
@@ -48,7 +48,7 @@ type Log interface {
 
 var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
 
-// CheckHost returns an error of kind Invalid if no origin can begin with host.
+// CheckHost returns an error of kind Invalid if host is not valid as the host part of a log's origin.
 func CheckHost(host string) error {
 	if !hostPattern.MatchString(host) {
 		return registry.Errorf(registry.Invalid,
@@ -57,17 +57,17 @@ func CheckHost(host string) error {
 	return nil
 }
 
-// Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a
-// higher epoch. Sign refuses c if
+// Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a higher
+// timeline number. Sign refuses c if
 //
 //   - log does not contain c;
-//   - c has a lower epoch than the last signed checkpoint;
-//   - c has the same epoch as the last signed checkpoint, but does not extend it.
+//   - c has a lower timeline number than the last signed checkpoint;
+//   - c is in the same timeline as the last signed checkpoint, but does not extend it.
 func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) { return s.SignAmong(c, log, 0) }
 
-// SignAmong is like Sign, and also records in the guard file which membership the cluster had when c was signed. members is
-// the Raft index of the cluster's configuration, or 0 if it is unknown. Last returns it.
-func (s *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
+// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, from where LastSigned returns it. configIndex
+// is the Raft index of the cluster's current configuration, or 0 if it is unknown.
+func (s *Signer) SignAmong(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err
@@ -85,8 +85,8 @@ func (s *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	}
 
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
-	if members > 0 {
-		guard = fmt.Appendf(guard, membersFormat, guardVersion, members)
+	if configIndex > 0 {
+		guard = fmt.Appendf(guard, membersFormat, guardVersion, configIndex)
 	}
 	if err := vfsutil.Replace(s.Guard, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
@@ -96,7 +96,7 @@ func (s *Signer) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	return string(signed), err
 }
 
-// guardError explains an error of checkGuard.
+// guardError adds advice for the operator to an error from checkGuard.
 func (s *Signer) guardError(err error) error {
 	err = fmt.Errorf("the checkpoint was not signed, "+
 		"because the check against this node's record of earlier signatures, %s, failed: %w", s.Guard, err)
@@ -107,7 +107,8 @@ func (s *Signer) guardError(err error) error {
 		"If it is the only node, recover with dcann backup and dcann restore, which begin a new log", err)
 }
 
-// SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
+// SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends that checkpoint, so it can never be evidence of
+// a fork.
 func (s *Signer) SignEmpty(origin string) (string, error) {
 	signer, err := s.signer(origin)
 	if err != nil {
@@ -118,29 +119,29 @@ func (s *Signer) SignEmpty(origin string) (string, error) {
 	return string(signed), err
 }
 
-// Signed returns the size of the last checkpoint that this node has signed in the given epoch, or 0.
-func (s *Signer) Signed(epoch uint64) int64 {
-	if last := s.Last(); last != nil && last.Epoch == epoch {
+// SignedSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
+func (s *Signer) Signed(timeline uint64) int64 {
+	if last := s.Last(); last != nil && last.Epoch == timeline {
 		return last.Size
 	}
 	return 0
 }
 
-// Last describes the last checkpoint that a node has signed. It is zero if there is none.
+// LastSigned describes the last checkpoint that a node has signed. It is zero if there is none.
 type Last struct {
 	Epoch   uint64 `cbor:"1,keyasint"`
 	Size    int64  `cbor:"2,keyasint"`
-	Members uint64 `cbor:"3,keyasint"` // Raft index of the cluster's configuration at that time; 0 if unknown
+	Members uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// Last returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign
-// reports that error. It may be called from any goroutine.
+// LastSigned returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
+// that error. It may be called from any goroutine.
 func (s *Signer) Last() *Last {
-	c, members, err := s.readGuard()
+	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return &Last{c.Epoch, c.Size, members}
+	return &Last{c.Epoch, c.Size, configIndex}
 }
 
 func (s *Signer) signer(origin string) (note.Signer, error) {
@@ -168,8 +169,8 @@ const (
 // newerGuard is the error for a guard file that a newer release wrote. Such a file is not corrupt.
 type newerGuard struct{ error }
 
-// readGuard parses the guard file. members is 0 if the second line is missing.
-func (s *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) {
+// readGuard parses the guard file. configIndex is 0 if the second line is missing.
+func (s *Signer) readGuard() (last proof.Checkpoint, configIndex uint64, err error) {
 	text, err := os.ReadFile(s.Guard)
 	var root string
 	if err == nil {
@@ -181,11 +182,11 @@ func (s *Signer) readGuard() (last proof.Checkpoint, members uint64, err error) 
 
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
-	_, _ = fmt.Sscanf(second, membersFormat, &version, &members) // both stay 0 if the line is missing
+	_, _ = fmt.Sscanf(second, membersFormat, &version, &configIndex) // both stay 0 if the line is missing
 	if err := formatversion.Check(s.Guard, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}
-	return last, members, err
+	return last, configIndex, err
 }
 
 // checkGuard returns an error if signing c could contradict the checkpoint in the guard file.

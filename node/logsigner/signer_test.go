@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// fakeLog is a log that has these roots, by size.
+// fakeLog is a Log that maps each size to its root hash.
 type fakeLog map[int64]merkle.Hash
 
 func (r fakeLog) Holds(size int64, root merkle.Hash) error {
@@ -42,8 +42,8 @@ func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 	return c.Signer.Sign(text)
 }
 
-// The signer signs a checkpoint only if it extends the last one that it signed, or belongs to a later epoch. Its
-// guard file records the last one: in each case, size 5 of epoch 7 in the honest log.
+// The signer signs a checkpoint only if it extends the last signed one, or belongs to a later timeline. In each case, the last
+// signed checkpoint has size 5 in timeline 7 of the honest log.
 func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	const origin = "registry.example/xa"
@@ -51,29 +51,29 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	forked := fakeLog{5: {15}, 6: {16}}
 
 	for name, tc := range map[string]struct {
-		epoch   uint64
-		size    int64
-		root    byte
-		log     fakeLog
-		damage  func(guard string) error
-		refusal string
+		timeline uint64
+		size     int64
+		root     byte
+		log      fakeLog
+		damage   func(guard string) error
+		refusal  string
 	}{
-		"longer":             {epoch: 7, size: 6, root: 6, log: honest},
-		"the same again":     {epoch: 7, size: 5, root: 5, log: honest},
-		"a new log":          {epoch: 8, size: 4, root: 4, log: honest},
-		"shorter":            {epoch: 7, size: 4, root: 4, log: honest, refusal: "shorter now. Empty this node"},
-		"another root":       {epoch: 7, size: 5, root: 15, log: forked, refusal: "entries differ"},
-		"a longer fork":      {epoch: 7, size: 6, root: 16, log: forked, refusal: "entries differ"},
-		"an earlier log":     {epoch: 6, size: 6, root: 6, log: honest, refusal: "newer log, of timeline 7"},
-		"not what is stored": {epoch: 7, size: 6, root: 16, log: honest, refusal: "another root"},
+		"longer":             {timeline: 7, size: 6, root: 6, log: honest},
+		"the same again":     {timeline: 7, size: 5, root: 5, log: honest},
+		"a new log":          {timeline: 8, size: 4, root: 4, log: honest},
+		"shorter":            {timeline: 7, size: 4, root: 4, log: honest, refusal: "shorter now. Empty this node"},
+		"another root":       {timeline: 7, size: 5, root: 15, log: forked, refusal: "entries differ"},
+		"a longer fork":      {timeline: 7, size: 6, root: 16, log: forked, refusal: "entries differ"},
+		"an earlier log":     {timeline: 6, size: 6, root: 6, log: honest, refusal: "newer log, of timeline 7"},
+		"not what is stored": {timeline: 7, size: 6, root: 16, log: honest, refusal: "another root"},
 		"a damaged guard": {
-			epoch: 7,
-			size:  6, root: 6, log: honest, damage: func(g string) error { return os.Truncate(g, 30) },
+			timeline: 7,
+			size:     6, root: 6, log: honest, damage: func(g string) error { return os.Truncate(g, 30) },
 			refusal: "cannot be read",
 		},
 		"no disk": {
-			epoch: 7,
-			size:  6, root: 6, log: honest, damage: func(g string) error { return os.RemoveAll(filepath.Dir(g)) },
+			timeline: 7,
+			size:     6, root: 6, log: honest, damage: func(g string) error { return os.RemoveAll(filepath.Dir(g)) },
 			refusal: "before signing",
 		},
 	} {
@@ -91,7 +91,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			next := proof.Checkpoint{Origin: origin, Epoch: tc.epoch, Size: tc.size, Root: merkle.Hash{tc.root}}
+			next := proof.Checkpoint{Origin: origin, Epoch: tc.timeline, Size: tc.size, Root: merkle.Hash{tc.root}}
 			signed, err := (&Signer{Key: key, Guard: guard}).Sign(next, tc.log)
 			if tc.refusal != "" {
 				if err == nil || !strings.Contains(err.Error(), tc.refusal) || key.signatures > 0 {
@@ -111,7 +111,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	}
 }
 
-// starvedLog has no file descriptor left when it reads the root of size 5.
+// starvedLog fails with EMFILE when it reads the root at size 5.
 type starvedLog struct{ fakeLog }
 
 func (l starvedLog) Holds(size int64, root merkle.Hash) error {

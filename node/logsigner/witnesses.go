@@ -18,11 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file collects cosignatures for the checkpoints of the registry's transparency log. A checkpoint is the log's origin
-// (its name), size and root hash, signed by the leader. A witness is an independent server that cosigns a checkpoint if a
-// consistency proof shows that it extends the last one that the witness has cosigned. The size of that last one is the
-// request's "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and says
-// how many make a quorum. If a refusal shows that a witness has seen another history, it is recorded as an objection.
+// This file collects cosignatures for the checkpoints of the registry's log. A witness cosigns a checkpoint if a consistency
+// proof shows that it extends the last checkpoint that the witness has cosigned, whose size is the request's "old size". An
+// auditor is a witness that also checks the log's entries. The trust file lists both, and defines the quorum. If a rejection
+// shows that a witness has seen another history, it is recorded as an objection.
 
 // QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
 const QuorumWait = 30 * time.Second
@@ -30,8 +29,8 @@ const QuorumWait = 30 * time.Second
 const (
 	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
 
-	// stragglerWait is how long a checkpoint that has its quorum waits for further witnesses, because a client may require
-	// other witnesses than the fastest. It waits only for witnesses that answered this quickly last time.
+	// stragglerWait is how long a checkpoint that has its quorum waits for more cosignatures, because a client may require other
+	// witnesses than the fastest. It waits only for witnesses that responded within this time last round.
 	stragglerWait = time.Second
 
 	// secondQuorumWait is how long a checkpoint that has the first of two quorums waits for a working witness of the second. A
@@ -42,15 +41,16 @@ const (
 	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
 )
 
-// Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is asked in its
-// own goroutine, so that none delays another. Only one goroutine at a time may call the methods.
+// Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is called in its own
+// goroutine, so that none delays another. Only one goroutine at a time may call the methods.
 type Witnesses struct {
-	// Event passes events to the function notify of NewWitnesses. A node replaces it before the first request.
+	// Event reports witness failures and recoveries. By default it calls the notify function given to NewWitnesses. Replace it
+	// only before the first request.
 	Event event.Reporter
 
 	trust     *proof.Trust
 	transport http.RoundTripper
-	states    map[string]*witnessState // by name
+	states    map[string]*witnessState // keyed by witness name
 	work      sync.WaitGroup
 	endRound  func() // stops the retries for the previous checkpoint
 
@@ -62,15 +62,15 @@ type Witnesses struct {
 	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
 }
 
-// witnessState is what the node knows about one witness.
+// witnessState is this node's record of one witness.
 type witnessState struct {
 	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
-	patience atomic.Int64              // the time.Duration that a second quorum waits for it; 0 unless it cosigned the last request
-	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
+	patience atomic.Int64              // second-quorum timeout, a time.Duration; 0 unless the last request succeeded
+	pauseEnd atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
-	lock   chan struct{} // a lock, held while the witness is asked; guards the fields below
+	lock   chan struct{} // held during requests to the witness; guards the fields below
 	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
-	ours   bool          // the witness has cosigned size at this node's request, so it is known to be on this log's history
+	ours   bool          // this node obtained the cosignature for size, so the witness is on this history
 	failed bool          // the last request failed, and the operator was notified
 }
 
@@ -158,15 +158,16 @@ func (a *witnessState) checkPause() error {
 	return nil
 }
 
-// cosignature is a witness's answer. line is empty if the request failed and will be retried.
+// cosignature is a witness's response. line is empty if the request failed and will be retried.
 type cosignature struct {
 	name, line string
 	at         time.Time     // the cosignature's timestamp
 	took       time.Duration // duration of the last request
 }
 
-// Ask sends a signed checkpoint to all witnesses. Failed requests are retried until the next call of Ask. That call does not
-// cancel a request in flight, which ends only with ctx or after QuorumWait. So a slow witness still keeps up with the log.
+// RequestCosignatures sends a signed checkpoint to all witnesses, and returns the Round that collects their responses. Failed
+// requests are retried until the next call. That call does not cancel a request in flight, which ends only with ctx or after
+// QuorumWait, so a slow witness still keeps up with the log.
 func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
@@ -178,7 +179,7 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 		awaited:    map[string]bool{},
 		began:      time.Now(),
 		working:    map[string]time.Duration{},
-		answers:    make(chan cosignature, (1+reportedAttempts)*len(ws.states)), // a witness must not block
+		answers:    make(chan cosignature, (1+reportedAttempts)*len(ws.states)), // senders must never block
 	}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
 		if ws.states[w.Name].prompt.Swap(false) {
@@ -190,9 +191,9 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	return r
 }
 
-// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a
-// request in flight, while round only stops the retries. If one of the first attempts fails, r gets an empty answer, so
-// that it stops waiting for this witness. Later failures are not sent.
+// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a request in
+// flight, while round only stops the retries. Each of the first reportedAttempts failures sends r an empty cosignature, so that r
+// stops waiting for this witness.
 func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
 	a := ws.states[w.Name]
 	select {
@@ -246,7 +247,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		if !conflict {
 			break
 		}
-		// The witness is at another size than the request said. Remember that size, for the second attempt.
+		// The witness's size differs from the request's old size. Use the reported size in the second attempt.
 		a.ours = a.ours && a.size == int64(size)
 		a.size = int64(size)
 	}
@@ -259,9 +260,9 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		return s, err
 	}
 
-	// Pick the witness's signature line out of its answer. In a signed note, the signatures cover the text before the last
-	// empty line. So an answer that contains an empty line could verify as a signature of some longer text. To exclude
-	// that, the line is verified a second time, appended directly to the checkpoint.
+	// Extract the witness's signature line from its response. In a signed note, the signatures cover the text before the last
+	// empty line. So a response that contains an empty line could verify as a signature of some longer text. To exclude that, the
+	// line is verified a second time, appended directly to the checkpoint.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	s.line, s.at, ok = w.Cosignature(c.Note + line)
@@ -278,19 +279,20 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	return s, nil
 }
 
-// contradicts reports whether a witness's refusal to advance from the size old to c means that it has seen another history.
+// contradicts reports whether a witness's refusal to advance from size old to checkpoint c means that it has seen a different
+// history.
 func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
 		return int64(size) > c.Size // the witness has cosigned more entries than this log has
 	}
 
-	// The witness is at the old size. The refusal can be an objection only if it rejects the proof or the root.
+	// The witness is at the old size. Its refusal can be an objection only if it rejected the proof or the root hash.
 	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}
-	// An auditor returns the same status for other reasons, such as its clock. So the refusal is no objection if the
-	// witness is known to be on this log.
+	// An auditor returns the same status for other reasons, such as clock skew. So the refusal is not an objection if the witness
+	// is known to be on this log's history.
 	if old == 0 || ws.states[w.Name].ours {
 		return false
 	}
@@ -323,7 +325,7 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	}
 }
 
-// QuorumWorks reports whether the witnesses that have cosigned their last request form all quorums.
+// QuorumWorks reports whether the witnesses whose last request succeeded are enough for all quorums.
 func (ws *Witnesses) QuorumWorks() bool {
 	working := map[string]bool{}
 	for name, a := range ws.states {
@@ -332,7 +334,7 @@ func (ws *Witnesses) QuorumWorks() bool {
 	return ws.trust.IsQuorum(working)
 }
 
-// Failure returns why the last request to the named witness has failed, or nil. Any goroutine may call it.
+// Failure returns the error of the last request to the named witness, or nil. Any goroutine may call it.
 func (ws *Witnesses) Failure(name string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

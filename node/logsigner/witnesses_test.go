@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// oneWitness returns Witnesses whose quorum is one server.
+// oneWitness returns a client whose quorum is a single witness, with that witness's signer and fake server.
 func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner, *rogue.Node) {
 	c := rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
 	server := rogue.NewNode()
@@ -33,7 +33,8 @@ func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner,
 	return ws, c, server
 }
 
-// One wrong line in a published checkpoint would make clients refuse all of it.
+// Invalid cosignature lines are dropped, because a single one in a published checkpoint would make clients reject the whole
+// checkpoint.
 func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -43,7 +44,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	for answer, want := range map[string]string{
 		// Repeated lines and those of other signers are dropped.
 		good + good + "— other AAAAAAAA\n": good,
-		// The rest are refused: two signatures of other texts, an oversized response, and an empty one.
+		// These are rejected: two signatures of other texts, an oversized response, and an empty response.
 		rogue.Must(c.Cosign("other."+v.Note, v.Time)):    "",
 		"\n" + rogue.Must(c.Cosign(v.Note+"\n", v.Time)): "",
 		strings.Repeat(good, 2000):                       "",
@@ -58,9 +59,9 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	}
 }
 
-// Before a leader signs, Consult asks the witnesses what they have cosigned. A GET reads a witness's monitoring page, and a
-// POST answered with 409 tells its size. "too few" means that the answer does not count towards the quorum. The published
-// checkpoint has size 7, and lost is a fork of the log.
+// Before a leader signs, Consult asks the witnesses what they have cosigned. A GET reads a witness's monitoring endpoint, and a
+// 409 response to a POST reports its size. The error "too few" means that the response did not count towards the quorum. The
+// published checkpoint has size 7, and the variable lost is a fork of the log.
 func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -96,8 +97,8 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	}
 }
 
-// A refusal to cosign is an objection only if it shows that the witness knows another history. Status 409 reports a conflict
-// with the witness's checkpoint. Status 422 rejects the proof or, from a witness that audits, the log's content.
+// A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
+// conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
 func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -106,8 +107,8 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	next := r.Seal()
 
 	for name, c := range map[string]struct {
-		size, status  int    // the size that the witness reports, and its status for a request from that size
-		page          string // the checkpoint on its monitoring page
+		size, status  int    // the witness's size, and its HTTP status for that old size
+		page          string // the checkpoint at its monitoring endpoint
 		wantObjection bool
 	}{
 		"it has more than the log":          {size: int(next.Size) + 1, status: 409, wantObjection: true},
@@ -139,15 +140,15 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	}
 }
 
-// logWithEmptyProofs is a log for witnesses that look at no proof.
+// logWithEmptyProofs returns empty consistency proofs, for fake witnesses that do not check them.
 type logWithEmptyProofs struct{ fakeLog }
 
 func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Hash, error) {
 	return nil, nil
 }
 
-// withTwoWitnesses runs test with a clock of its own, and the witnesses near and far, of which one is a quorum. far
-// cosigns unless its function returns another answer.
+// withTwoWitnesses runs test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. The far witness
+// cosigns unless the function far returns a response.
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
@@ -184,7 +185,7 @@ type roundTripper func(*http.Request) *http.Response
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
-// Once the quorum is reached, a further witness is awaited only if it is known to answer within a second.
+// Once the quorum is reached, a checkpoint waits for an extra witness only if that witness last responded within a second.
 func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
@@ -196,7 +197,7 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	withTwoWitnesses(t, far, func(t *testing.T, publish func() string) {
 		for _, d := range []time.Duration{250 * time.Millisecond, 3 * time.Second, 900 * time.Millisecond} {
 			delay.Store(int64(d))
-			for i := range 8 { // one checkpoint follows the other at once, or after a rest
+			for i := range 8 { // checkpoints follow each other immediately, or after a pause
 				began := time.Now()
 				cosigned := strings.Contains(publish(), "far.example")
 				took := time.Since(began)
@@ -220,8 +221,8 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	})
 }
 
-// After status 429, a witness is not asked again until Retry-After has passed. The pause is capped, and has a default for an
-// invalid header. Virtual time begins at midnight on 1 January 2000.
+// After status 429, a witness gets no requests until Retry-After has passed. The pause is capped, and an invalid header means the
+// default pause. The fake clock starts at midnight on 1 January 2000.
 func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
@@ -247,12 +248,12 @@ func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 	}
 }
 
-// unreadableLog is a log on a disk that fails.
+// unreadableLog is a Log whose root hashes cannot be read.
 type unreadableLog struct{ logWithEmptyProofs }
 
 func (unreadableLog) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
 
-// A failure to read the node's own log must not be taken for a disagreement with the witness.
+// A failure to read the node's own log must not be mistaken for a disagreement with the witness.
 func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()

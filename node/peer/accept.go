@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one
-// byte for the kind of the connection: Raft, or calls (RPCs). This side answers with one byte, and hands the connection to
-// the layer of that kind, which is the net.Listener of Raft or of the HTTP server. A link is the TCP connection beneath
-// TLS. The number of unauthenticated links is limited, so a new one may evict an older one.
+// This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one byte
+// for the kind of connection: Raft, or calls (RPCs). This side replies with one byte, and hands the connection to the matching
+// layer, which is the net.Listener of Raft or of the HTTP server. A link is the TCP connection beneath TLS. The number of
+// unauthenticated links is limited, so a new link may evict an older one.
 
-// The acceptor's answer to the dialler's first byte.
+// The acceptor's replies to the dialler's first byte.
 const (
 	answerYes = '+'
 	answerNo  = '-' // followed by one byte of length and the reason
@@ -55,7 +55,7 @@ func (m *Mesh) accept() {
 	}
 }
 
-// serveConn authenticates an accepted connection and hands it to the layer that it asks for, or closes it.
+// serveConn authenticates an accepted connection and hands it to the requested listener (Raft or RPC), or closes it.
 func (m *Mesh) serveConn(l *link) {
 	timeout := time.NewTimer(m.config.HandshakeTimeout)
 	defer timeout.Stop()
@@ -66,7 +66,7 @@ func (m *Mesh) serveConn(l *link) {
 	}
 
 	config := m.identity.Load().tlsConfig()
-	// This hook only notices that the ClientHello has arrived. Eviction counts such links separately from idle ones.
+	// This hook only records that the ClientHello has arrived. Eviction treats such connections separately from idle ones.
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -76,9 +76,9 @@ func (m *Mesh) serveConn(l *link) {
 	conn := tls.Server(l, config)
 	name, target, err := m.handshake(l, conn)
 	if err != nil {
-		// Close the link and not the TLS connection, whose Close can block until the peer reads the last bytes.
+		// Close the TCP connection and not the TLS connection, whose Close can block until the peer reads the last bytes.
 		l.Close()
-		if !errors.Is(err, net.ErrClosed) { // ErrClosed: this node closed it, and has logged why
+		if !errors.Is(err, net.ErrClosed) { // on ErrClosed, this node closed it and has already logged why
 			m.logRefusal(l.RemoteAddr(), name, err)
 		}
 		return
@@ -96,13 +96,14 @@ func (m *Mesh) serveConn(l *link) {
 	l.Close()
 }
 
-// isHangUp reports whether a handshake has ended without a TLS alert. A peer that rejects a certificate sends one.
+// isHangUp reports whether the peer closed the connection without a TLS alert. A peer that rejects a certificate would send an
+// alert.
 func isHangUp(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || cause.Of(err) == cause.ConnectionReset
 }
 
-// handshake runs the TLS handshake, reads the first byte and answers it. Once the TLS handshake has succeeded, name is
-// set even if there is an error.
+// handshake runs the TLS handshake, reads the connection's kind byte, and replies to it. Once the TLS handshake has succeeded,
+// name is set even if there is an error.
 func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, err error) {
 	err = conn.Handshake()
 	if cause.Of(err) == cause.Timeout {
@@ -121,7 +122,7 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}
 	m.rememberPeerCert(l, conn, x509.ExtKeyUsageClientAuth)
-	if name != m.config.Name { // the only voter connects to itself
+	if name != m.config.Name { // a sole voter also connects to itself
 		m.reached.Store(true)
 	}
 
@@ -149,8 +150,8 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 	return name, target, nil
 }
 
-// authorize checks that the named node may connect and asks for a known kind of connection. It returns the layer of
-// that kind.
+// authorize checks that the named node may connect, and that k is a known kind of connection. It returns the listener for that
+// kind.
 func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 	if !m.config.Admit(name) {
 		return nil, m.refuseOutsider(name, k)
@@ -164,13 +165,13 @@ func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 	return m.awaitLayer(l, k)
 }
 
-// awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to openWait for it.
+// awaitLayer assigns a connection to the listener for kind k. If that listener is not open yet, it waits up to openWait.
 func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
 	timeout := time.NewTimer(min(openWait, m.config.HandshakeTimeout/2))
 	defer timeout.Stop()
 	for {
 		target, opened, err := m.assign(l, k)
-		if opened == nil { // assigned, or refused for a reason that waiting does not cure
+		if opened == nil { // assigned, or rejected permanently
 			return target, err
 		}
 		select {
@@ -183,7 +184,8 @@ func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
 	}
 }
 
-// encodeRefusal returns answerNo with the reason, truncated to 255 bytes. A reason that has a cause begins with its code.
+// encodeRefusal returns answerNo followed by the reason, truncated to 255 bytes. If the error has a cause code, the reason begins
+// with that code.
 func encodeRefusal(reason error) []byte {
 	text := reason.Error()
 	if why := cause.Of(reason); why != "" {
@@ -201,7 +203,7 @@ func prepare(l *link, deadline time.Time) error {
 	return l.SetDeadline(deadline)
 }
 
-// SetUserTimeout replaces UserTimeout for one connection of a Mesh. It does nothing to any other connection.
+// SetUserTimeout overrides the TCP_USER_TIMEOUT of one Mesh connection. It ignores connections that do not come from a Mesh.
 func SetUserTimeout(conn net.Conn, timeout time.Duration) error {
 	switch conn := conn.(type) {
 	case *tls.Conn:

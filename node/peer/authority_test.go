@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// testAuthority is the folder of one registry's certificates, and its authority.
+// testAuthority is a registry's CA, with a directory for its certificate files.
 type testAuthority struct {
 	dir       string
 	authority *Authority
@@ -43,14 +43,14 @@ func newTestAuthority(t *testing.T) *testAuthority {
 
 func (ca *testAuthority) path(name string) string { return filepath.Join(ca.dir, name+".pem") }
 
-// issue writes the files of a node and gives the configuration that uses them.
+// issue writes a node's certificate and key, and returns a Config that uses them.
 func (ca *testAuthority) issue(t *testing.T, name string) Config {
 	t.Helper()
 	return ca.issueAt(t, name, ca.authority, time.Now(), name)
 }
 
-// issueAt writes the files of the node name. The authority by issues the certificate for subject. It is valid
-// for a day from at.
+// issueAt writes the named node's certificate and key. The certificate is issued to subject by the given CA, and is valid for a
+// day from the time at.
 func (ca *testAuthority) issueAt(t *testing.T, name string, by *Authority, at time.Time, subject string) Config {
 	t.Helper()
 	cert, key, err := by.Issue(subject, []string{"localhost", "127.0.0.1"}, at, 24*time.Hour)
@@ -65,8 +65,7 @@ func (ca *testAuthority) issueAt(t *testing.T, name string, by *Authority, at ti
 
 func replaceFile(t *testing.T, path string, data []byte) {
 	t.Helper()
-	// Put a new file in place of the old one, as the tools of operators do. Its modification time differs
-	// from the old file's.
+	// Replace the file by renaming, as renewal tools do. The new file has a different modification time.
 	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +74,7 @@ func replaceFile(t *testing.T, path string, data []byte) {
 	}
 }
 
-// open opens a mesh on the network in memory.
+// open opens a mesh on the in-memory network.
 func open(t *testing.T, c Config) *Mesh {
 	t.Helper()
 	listen := func(context.Context, string, string) (net.Listener, error) { return memnet.Listen(), nil }
@@ -87,7 +86,7 @@ func open(t *testing.T, c Config) *Mesh {
 	return m
 }
 
-// clientConfig returns the TLS configuration of a stranger that has these files.
+// clientConfig returns a TLS client configuration that uses the files in c, for connecting without a Mesh.
 func clientConfig(t *testing.T, c Config) *tls.Config {
 	t.Helper()
 	caPEM, err := os.ReadFile(c.CA)
@@ -103,14 +102,13 @@ func clientConfig(t *testing.T, c Config) *tls.Config {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// This also sends the certificate to a server that does not name its issuer. With
-		// config.Certificates, it would not be sent.
+		// Unlike config.Certificates, this callback sends the certificate even if the server does not list its issuer.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 	}
 	return config
 }
 
-// logBuffer is a log that a test reads.
+// logBuffer captures log output. It is safe for concurrent use.
 type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -137,7 +135,6 @@ func (m *Mesh) connsOfKind(k kind) int {
 	return m.count[k]
 }
 
-// connCount returns the number of all open connections.
 func (m *Mesh) connCount() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -176,7 +173,7 @@ func expectErrorWith(t *testing.T, err error, parts ...string) {
 	}
 }
 
-// expectRefusal checks the cause that the named node has sent.
+// expectRefusal checks that err is the named node's rejection of a dial, with the given cause.
 func expectRefusal(t *testing.T, err error, name string, want cause.Cause) {
 	t.Helper()
 	if dial, ok := errors.AsType[*peerrpc.DialError](err); !ok || dial.Name != name || cause.Of(err) != want {

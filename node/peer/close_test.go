@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// TestClose closes a mesh with open connections of every kind and in every state, and expects that no
-// goroutine is left. The bubble fails the test if one is.
+// Closing a mesh with connections of every kind and in every state leaves no goroutine behind. The synctest bubble would fail the
+// test otherwise.
 func TestClose(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -20,7 +20,7 @@ func TestClose(t *testing.T) {
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
 
-		// Open a Raft connection, a call that is never answered, and an unfinished handshake.
+		// Open a Raft connection, a call that never gets a response, and an unfinished handshake.
 		echo(t, m1.Raft())
 		serveCalls(t, m1)
 		r2 := m2.Raft()
@@ -80,8 +80,7 @@ func TestClose(t *testing.T) {
 	})
 }
 
-// TestDialAfterClose checks that nothing can be dialled after the Raft layer or the mesh was closed. Nobody
-// would close such a connection.
+// Dialling fails after the Raft layer or the mesh was closed, because the new connection would leak.
 func TestDialAfterClose(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

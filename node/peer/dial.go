@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for
-// the kind of the connection: Raft, or calls (RPCs). The other node answers '+', or '-' and a reason. A link is the TCP
-// connection beneath TLS, and a layer is the listener that holds the connections of one kind.
+// This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for the
+// kind of connection: Raft, or calls (RPCs). The other node replies with '+', or with '-' and a reason. A link is the TCP
+// connection beneath TLS, and a layer is the listener for the connections of one kind.
 
-// callIdleTimeout is how long an idle connection for calls stays open.
+// callIdleTimeout is how long an idle RPC connection stays open.
 const callIdleTimeout = 90 * time.Second
 
 // maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
@@ -57,7 +57,7 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
 	stop := context.AfterFunc(ctx, func() { l.Close() })
 	conn, err := m.clientHandshake(ctx, l, name, k)
-	if !stop() { // ctx ended, and the link is being closed
+	if !stop() { // ctx ended, and the connection is being closed
 		err = errors.Join(context.Cause(ctx), err)
 	}
 	if err != nil {
@@ -67,7 +67,7 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 	return conn, nil
 }
 
-// clientHandshake runs the TLS handshake, sends the kind of the connection, and reads the answer.
+// clientHandshake runs the TLS handshake, sends the connection's kind, and reads the acceptor's reply.
 func (m *Mesh) clientHandshake(ctx context.Context, l *link, name string, k kind) (*tls.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -111,8 +111,7 @@ func (m *Mesh) clientHandshake(ctx context.Context, l *link, name string, k kind
 	return conn, conn.SetDeadline(time.Time{})
 }
 
-// readAnswer reads the acceptor's answer. In TLS 1.3, a client learns only here that its certificate was
-// refused.
+// readAnswer reads the acceptor's reply. In TLS 1.3, this read is where a client learns that its certificate was rejected.
 func readAnswer(conn io.Reader) error {
 	var answer [1]byte
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
@@ -135,7 +134,7 @@ func readAnswer(conn io.Reader) error {
 	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' (accepted) or '-' (refused)", answer[0])
 }
 
-// decodeRefusal reads what encodeRefusal wrote. A reason need not begin with a code.
+// decodeRefusal parses a reason from encodeRefusal, with or without a leading cause code.
 func decodeRefusal(reason string) error {
 	code, text, _ := strings.Cut(reason, ": ")
 	if cause.Remote(code) == nil {
@@ -144,12 +143,11 @@ func decodeRefusal(reason string) error {
 	return cause.AttachRemote(code, fmt.Errorf("it refused: %q", text))
 }
 
-// RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in
-// http://n2/path. The scheme is http, because the mesh does the TLS. address returns where a node listens, or
-// false if that is not known.
+// RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in http://n2/path. The
+// scheme is http, because the mesh does the TLS. address returns where a node listens, or false if that is not known.
 //
-// Connections are kept for later calls. At most CallsPerNode are open to one node, and further calls wait.
-// Only the request's context limits how long an answer may take.
+// Connections are reused. At most CallsPerNode are open to one node, and further calls wait. Only the request's context limits
+// how long a response may take.
 func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)) http.RoundTripper {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, hostport string) (net.Conn, error) {
@@ -165,7 +163,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			// net/http does not cancel a dial together with its request, since another request may use the connection.
 			ctx, cancel := context.WithTimeout(ctx, m.config.DialTimeout)
 			defer cancel()
-			conn, err := m.dial(ctx, name, where, kindCalls, nil) // no layer owns it: net/http closes it
+			conn, err := m.dial(ctx, name, where, kindCalls, nil) // no owner: net/http closes the connection
 			if err != nil {
 				return nil, err // a nil *tls.Conn would be a non-nil net.Conn
 			}

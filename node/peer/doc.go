@@ -1,10 +1,10 @@
-// Package peer connects the nodes of one registry. Each node has one port with mutual TLS 1.3, which carries
-// both Raft's streams and the calls between nodes. The package authenticates the node at the other end of a connection,
-// and hands the connection to Raft or to an HTTP server. It knows nothing about the registry.
+// Package peer connects the nodes of one registry. Each node has one port with mutual TLS 1.3, which carries both Raft's streams
+// and the calls between nodes. The package authenticates the node at the other end of a connection, and hands the connection to
+// Raft or to an HTTP server. It knows nothing about the registry.
 //
-// A node is identified by its name, never by its address. The name is the first DNS name of its certificate, which the
-// registry's own certificate authority has signed. The dialler verifies that it has reached the intended node. The
-// acceptor asks Config.Admit whether the node may connect.
+// A node is identified by its name, never by its address. The name is the first DNS name of its certificate, which the registry's
+// own CA has signed. The dialler verifies that it has reached the intended node. The acceptor calls Config.Admit to decide
+// whether the node may connect.
 //
 // The protocol of a connection:
 //
@@ -13,16 +13,16 @@
 //	acceptor  '+'; or '-', one byte of length and the reason. Only a node of this registry can read the reason
 //	both      from here on Raft or HTTP/1.1
 //
-// The acceptor's answer turns a refusal into an error of the dial, with the node's name and the reason. Without it, the
-// first message would fail with no explanation. Each connection does all of this in its own goroutine, under one deadline.
+// The acceptor's reply turns a rejection into a dial error, with the node's name and the reason. Without it, the first message
+// would fail with no explanation. Each connection does all of this in its own goroutine, under one deadline.
 //
-// The number of unauthenticated connections is limited, and older ones are closed to make room for newer ones
-// (pending.go). So idle connections from outsiders cannot lock a member out.
+// The number of unauthenticated connections is limited, and older ones are closed to make room for newer ones (pending.go). So
+// idle connections from outsiders cannot lock a member out.
 //
-// When the certificate files change, connections made after Mesh.Reload use the new ones. Reload also closes every
-// connection whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed
-// when Admit stops accepting its node.
+// When the certificate files change, connections made after Mesh.Reload use the new ones. Reload also closes every connection
+// whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed when Admit stops
+// accepting its node.
 //
-// Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. Authority
-// (issue.go) makes the certificates.
+// Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. Authority (issue.go) issues the
+// certificates.
 package peer

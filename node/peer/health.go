@@ -9,16 +9,18 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// This file finds the causes on this machine that cut a node off from the others. Its texts name no path and no host.
+// This file detects local problems that keep the other nodes from connecting to this one. Its messages contain no paths or host
+// names.
 
-// remoteDialMemory is how long a failed dial counts as a sign that this node has peers on other machines.
+// remoteDialMemory is how long a failed dial to a remote address is treated as evidence that this node has peers on other
+// machines.
 const remoteDialMemory = 10 * time.Second
 
 var errLoopback = errors.New("this node listens for its peers only on a loopback address, which other machines cannot reach " +
 	"(/etc/hosts may map its host name to one): set node-listen to :PORT, and restart it")
 
-// Expires returns when the certificate in use expires, or that of its authority if that is earlier. If Reload has refused a
-// changed file, the earlier certificate is still in use.
+// Expires returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has rejected a
+// changed file, the previous certificate is still in use.
 func (m *Mesh) Expires() time.Time { return m.identity.Load().firstToExpire.NotAfter }
 
 // Fault returns why the other nodes cannot connect to this one, if the cause is its certificate or its listener. It does no I/O.
@@ -32,13 +34,13 @@ func (m *Mesh) Fault() error {
 	return nil
 }
 
-// ValidityWarning says that a certificate in use is not valid or expires soon, or returns "".
+// ValidityWarning returns a warning if a certificate in use is invalid or expires soon, and "" otherwise.
 func (m *Mesh) ValidityWarning() string {
 	warning, _ := m.identity.Load().validity()
 	return warning
 }
 
-// Warnings returns what is wrong with the listener and with the files of the certificate. It does no I/O.
+// Warnings returns any problems with the listener and the certificate files. It does no I/O.
 func (m *Mesh) Warnings() (all []string) {
 	if m.hiddenOnLoopback() {
 		all = append(all, errLoopback.Error())
@@ -49,7 +51,7 @@ func (m *Mesh) Warnings() (all []string) {
 	return all
 }
 
-// validity is pemfile.Validity for the node's chain of certificates, as a whole sentence.
+// validity calls pemfile.Validity for the node's certificate chain, and turns the warning into a full sentence with advice.
 func (id *identity) validity() (warning string, valid bool) {
 	warning, valid = pemfile.Validity(id.firstToExpire, time.Now())
 	switch {
@@ -61,8 +63,8 @@ func (id *identity) validity() (warning string, valid bool) {
 	return "the certificate of this node's authority (node-ca) " + warning + ": replace it, see dcann cluster renew --help", valid
 }
 
-// firstToExpire returns the certificate whose expiry ends the longest-lived of the verified chains. If a leaf ends together with
-// its authority, that is the authority's, because a new leaf would not last longer.
+// firstToExpire returns the earliest-expiring certificate of the longest-lived verified chain. If a leaf and its CA expire
+// together, it returns the CA certificate, because renewing the leaf would not help.
 func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	var latest *x509.Certificate
 	for _, chain := range chains {
@@ -80,8 +82,8 @@ func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	return latest
 }
 
-// hiddenOnLoopback reports whether this node listens on loopback although it has a peer on another machine. That is no fault once
-// a peer has connected, as through a tunnel or a sidecar proxy.
+// hiddenOnLoopback reports whether this node listens on loopback although it has a peer on another machine. It returns false once
+// a peer has connected anyway, for example through a tunnel or a sidecar proxy.
 func (m *Mesh) hiddenOnLoopback() bool {
 	if m.reached.Load() || !IP(m.listener.Addr()).IsLoopback() {
 		return false

@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A node warns before its certificate expires. Afterwards, both it and a peer that dials it name the expiry as the cause.
+// A node warns before its certificate expires. After the expiry, both the node and a peer that dials it report that as the cause.
 func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		// Certificates last for a day, so that of n1 has an hour left.
+		// Certificates are valid for a day, so n1's has an hour left.
 		n1 := open(t, ca.issueAt(t, "n1", ca.authority, time.Now().Add(-23*time.Hour), "n1"))
 		n2 := open(t, ca.issue(t, "n2"))
 		expect := func(got any, want string) {
@@ -43,7 +43,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.ValidityWarning())
 		}
 
-		// An hour before the authority itself expires, the warning is about the authority.
+		// An hour before the CA certificate expires, the warning names the CA.
 		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
 		ca.issue(t, "n1")
 		_, _ = n1.Reload()
@@ -58,7 +58,7 @@ func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 		ca := newTestAuthority(t)
 		n1 := open(t, ca.issue(t, "n1"))
 
-		// Every dial of n1 is refused, without any use of the network.
+		// Make every dial from n1 fail with ECONNREFUSED, without using the network.
 		n1.network.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
 		}

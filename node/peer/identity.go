@@ -21,18 +21,18 @@ type identity struct {
 	summary       wire.NodeCertificate
 }
 
-// CheckFiles returns the error that Open would give for Cert, Key and CA. It needs only these and Name.
+// CheckFiles returns the error that Open would return for the Cert, Key and CA files. Only those fields and Name must be set.
 func (c Config) CheckFiles() error {
 	_, err := c.load(time.Now())
 	return err
 }
 
-// load reads the certificate, key and CA files, and refuses a certificate that the other nodes would refuse. The operator
-// thus gets one error with the name of the file, and not handshake failures on all other nodes.
+// load reads the certificate, key and CA files, and rejects a certificate that the other nodes would reject. The operator thus
+// gets one error that names the file, instead of handshake failures on all other nodes.
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := pemfile.LoadPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err) // the error begins with "cert" or "key", which completes the setting's name
+		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", so this forms the setting's name
 	}
 
 	caPEM, err := pemfile.Read(c.CA)
@@ -51,8 +51,8 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	return &identity{pair: pair, ca: pool, firstToExpire: firstToExpire(chains), summary: summarize(chains, caPEM)}, nil
 }
 
-// checkCertificate checks this node's own certificate: its name, its validity period, and its chain to an authority in pool.
-// It returns the verified chains.
+// checkCertificate checks this node's own certificate: its name, its validity period, and its chain to a CA in pool. It returns
+// the verified chains.
 func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, now time.Time) (chains [][]*x509.Certificate, err error) {
 	leaf := pair.Leaf
 	if !slices.Contains(leaf.DNSNames, c.Name) {
@@ -88,7 +88,7 @@ func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, no
 	return chains, nil
 }
 
-// verify checks the first certificate of chain. The others link it to an authority in pool.
+// verify verifies the first certificate of chain against the CAs in pool, with the rest of chain as intermediates.
 func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) ([][]*x509.Certificate, error) {
 	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
@@ -118,24 +118,24 @@ func (id *identity) tlsConfig() *tls.Config {
 	}
 }
 
-// loadFirstIdentity is Reload for a mesh that is not in use yet. It waits briefly for a renewal that is under way.
+// loadFirstIdentity loads the certificate files at startup. It waits briefly if they are being renewed.
 func (m *Mesh) loadFirstIdentity() error {
 	load := func() error {
-		m.seen = pemfile.ChangeDetector{} // Reload returns no error for files that it has refused before
+		m.seen = pemfile.ChangeDetector{} // reset, because Reload reports rejected files only once
 		_, err := m.Reload()
 		return err
 	}
 	return pemfile.AwaitRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
-// Reload reads the certificate, key and CA files. If one has changed, new connections use the new set, and changed is true.
+// Reload reads the certificate, key and CA files. If any has changed, new connections use the new files, and changed is true.
 //
-// Reload refuses a set that Open would refuse, and keeps the old one. It returns that error once, and again only after
-// another change. While a file cannot be read, each call returns an error. If a refused set becomes valid later, for
-// example because its validity period begins, Reload accepts it then.
+// Reload rejects files that Open would reject, and keeps the old ones. It returns that error once, and again only after another
+// change. While a file cannot be read, each call returns an error. If rejected files become valid later, for example because a
+// validity period begins, Reload accepts them then.
 //
-// Each call also closes the connections whose peer's certificate is no longer valid, because it has expired or its
-// authority was removed. So Reload should be called every few seconds. Safe for concurrent use.
+// Each call also closes the connections whose peer's certificate is no longer valid, because it has expired or its CA was
+// removed. So Reload should be called every few seconds. Safe for concurrent use.
 func (m *Mesh) Reload() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()
@@ -152,7 +152,7 @@ func (m *Mesh) reload() (changed bool, err error) {
 		return false, fmt.Errorf("cannot read the file given as node-cert, node-key or node-ca: %w", err)
 	}
 
-	// Files that were refused are tried again even if unchanged: a certificate may have become valid in the meantime.
+	// Retry rejected files even if they are unchanged: a certificate may have become valid in the meantime.
 	if !filesChanged && !m.refused {
 		return false, nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Each case spoils the valid configuration or files of node n1. Open must fail, and name the file or setting and the cause.
+// Each case breaks node n1's valid configuration or files. Open must fail, and name the file or setting and the cause.
 func TestOpenRefuses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -145,7 +145,7 @@ func TestOpenWaitsForRenewalToEnd(t *testing.T) {
 				m := open(t, c)
 				renewal.Wait()
 
-				// Open may have read the old pair just before its replacement, which is valid too.
+				// Open may have read the old, still valid pair just before its replacement, so reload.
 				if _, err := m.Reload(); err != nil {
 					t.Fatal(err)
 				}
@@ -158,8 +158,8 @@ func TestOpenWaitsForRenewalToEnd(t *testing.T) {
 	}
 }
 
-// TestReload moves a registry to another CA. In between, the nodes trust both CAs. Connections that were made
-// with the old CA stay open until it is no longer trusted.
+// A registry moves to another CA, and trusts both CAs in between. Connections that were made with the old CA stay open until it
+// is removed.
 func TestReload(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -229,8 +229,7 @@ func TestReload(t *testing.T) {
 	})
 }
 
-// TestReloadAcceptsCertificateOnceItIsValid checks that files which were refused because their certificate was not
-// valid yet are taken later, without another change.
+// Reload rejects a certificate that is not valid yet, and accepts it later without another change to the files.
 func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -29,8 +29,7 @@ type Authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// NewAuthority makes an authority with a new key. Its certificate is valid from now on, for
-// AuthorityValidity.
+// NewAuthority creates a CA with a new key. Its certificate is valid for AuthorityValidity from now.
 func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -44,7 +43,7 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		IsCA:                  true,
 		BasicConstraintsValid: true,
-		MaxPathLenZero:        true, // it signs nodes, but no other authority
+		MaxPathLenZero:        true, // no intermediate CAs
 	}
 	cert, err := sign(template, template, key, key)
 	if err != nil {
@@ -53,8 +52,8 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	return &Authority{cert: cert, key: key}, nil
 }
 
-// LoadAuthority reads what Authority.PEM returned. certsPEM may also hold certificates of other authorities;
-// LoadAuthority takes the one that belongs to the key.
+// LoadAuthority parses the output of Authority.PEM. certsPEM may also hold other CAs' certificates; LoadAuthority uses the one
+// that matches the key.
 func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	certs, err := parseCerts(certsPEM)
 	if err != nil {
@@ -80,7 +79,7 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 		len(certs), err)
 }
 
-// Issued reports whether the authority signed the first certificate of certPEM.
+// HasIssued reports whether this CA signed the first certificate in certPEM.
 func (a *Authority) Issued(certPEM []byte) (bool, error) {
 	certs, err := parseCerts(certPEM)
 	if err != nil {
@@ -89,8 +88,7 @@ func (a *Authority) Issued(certPEM []byte) (bool, error) {
 	return certs[0].CheckSignatureFrom(a.cert) == nil, nil
 }
 
-// Expires returns when the authority's own certificate expires. No certificate that it issues is valid for
-// longer.
+// Expires returns when the CA certificate expires. No certificate that the CA issues is valid for longer.
 func (a *Authority) Expires() time.Time { return a.cert.NotAfter }
 
 // parseCerts reads the certificates in text. It returns an error if there is none.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// An authority can be saved and loaded, issues node certificates that verify, and recognises its own certificates.
+// A CA can be saved and loaded, issues node certificates that verify, and recognises its own certificates.
 func TestAuthority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -27,7 +27,7 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The repeated name is listed once, and the validity is cut to that of the authority.
+	// The repeated name is listed once, and the validity is capped at the CA's.
 	nodeCert, nodeKey, err := a.Issue("n1", []string{"n1.example", "10.0.0.1", "n1"}, now, 2*AuthorityValidity)
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestAuthority(t *testing.T) {
 		t.Errorf("verifying the issued certificate: %v", err)
 	}
 
-	// Loading needs an authority's certificate and its own key.
+	// Loading needs a CA certificate and its matching key.
 	if _, err := LoadAuthority(nodeCert, nodeKey); err == nil {
 		t.Error("LoadAuthority accepted a node's certificate")
 	}
@@ -58,7 +58,7 @@ func TestAuthority(t *testing.T) {
 		t.Error("LoadAuthority accepted a key that does not match")
 	}
 
-	// Issued tells its own certificates from those of another authority.
+	// HasIssued distinguishes the CA's own certificates from another CA's.
 	if issued, err := a.Issued(nodeCert); !issued || err != nil {
 		t.Errorf("Issued for its own certificate = %t, %v, want true", issued, err)
 	}
@@ -79,14 +79,14 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// From a file with two authorities, the key selects one, in either order.
+	// In a file with two CA certificates, the key selects the matching one, in either order.
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
 		if loaded, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
 			t.Errorf("LoadAuthority from a bundle of two: got %v, want the authority that matches the key", err)
 		}
 	}
 
-	// Nothing is issued for an invalid node name, or after the authority has expired.
+	// Nothing is issued for an invalid node name, or after the CA has expired.
 	for _, name := range []string{"", "a b", "*.x", "10.0.0.1", "n1="} {
 		if _, _, err := a.Issue(name, nil, now, time.Hour); err == nil {
 			t.Errorf("a certificate was issued for %q", name)

@@ -43,7 +43,7 @@ func (m *Mesh) openLayer(k kind) *layer {
 	return l
 }
 
-// end closes done once. The caller holds mesh.mu.
+// end closes l.done, unless it is already closed. The caller holds mesh.mu.
 func (l *layer) end() {
 	if !l.ended {
 		l.ended = true
@@ -67,8 +67,8 @@ func (l *layer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close closes the layer. Closing a Raft layer also closes all its connections (links). Connections for calls have no
-// owner and stay open, because the HTTP server may still be answering on them.
+// Close closes the layer. Closing a Raft layer also closes all its connections. RPC connections stay open, because the HTTP
+// server may still be responding on them.
 func (l *layer) Close() error {
 	l.mesh.mu.Lock()
 	l.end()
@@ -89,11 +89,11 @@ func (l *layer) Close() error {
 	return nil
 }
 
-// Addr returns the layer's address as NAME=HOST:PORT (see Target), because Raft advertises it to other nodes. The host
-// is the bound one, and may be unreachable for them, such as 0.0.0.0.
+// Addr returns the layer's address as NAME=HOST:PORT (see RaftAddress), because Raft advertises it to other nodes. The host is
+// the bound address, which other nodes may be unable to reach, such as 0.0.0.0.
 func (l *layer) Addr() net.Addr { return address(Target(l.mesh.config.Name, l.mesh.Addr())) }
 
-// address is a net.Addr in the form of Target.
+// address is a net.Addr of the form NAME=HOST:PORT.
 type address string
 
 func (address) Network() string  { return "tcp" }
@@ -102,7 +102,7 @@ func (a address) String() string { return string(a) }
 // raftLayer is a layer that also dials. It implements raft.StreamLayer.
 type raftLayer struct{ *layer }
 
-// Dial connects to the Raft of another node. to is an address that Target made. With a timeout of 0,
+// Dial opens a Raft connection to another node. to must be in the form that RaftAddress returns. If timeout is 0,
 // Config.DialTimeout applies.
 func (l raftLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	name, hostport, err := parseTarget(string(to))

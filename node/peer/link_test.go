@@ -23,7 +23,7 @@ func raftTarget(m *Mesh) raft.ServerAddress {
 	return raft.ServerAddress(Target(m.config.Name, m.Addr()))
 }
 
-// echo gives back whatever arrives at a listener.
+// echo runs an echo server on l.
 func echo(t *testing.T, l net.Listener) {
 	t.Helper()
 	go func() {
@@ -40,7 +40,7 @@ func echo(t *testing.T, l net.Listener) {
 	}()
 }
 
-// ping requires that a connection to an echo server works.
+// ping fails the test unless conn is a working connection to an echo server.
 func ping(t *testing.T, conn net.Conn) {
 	t.Helper()
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
@@ -61,7 +61,7 @@ func transport(m *Mesh) *raft.NetworkTransport {
 	})
 }
 
-// TestRaft exchanges requests between two transports of hashicorp/raft, also after one of them was replaced.
+// Two hashicorp/raft transports exchange requests over the mesh, even after one of them is replaced.
 func TestRaft(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestRaft(t *testing.T) {
 				t.Errorf("local address %q, want %q", got, raftTarget(m1))
 			}
 
-			// The term in a reply shows which node has answered.
+			// The term in a reply identifies the node that sent it.
 			grantVotes(t, t1, 7)
 			grantVotes(t, t2, 8)
 			var vote raft.RequestVoteResponse
@@ -85,7 +85,7 @@ func TestRaft(t *testing.T) {
 				t.Fatalf("round %d: n2 answered with term %d, %v, want 8", round, vote.Term, err)
 			}
 
-			t2.CloseStreams() // otherwise, t2 would notice only at its next request that n1 has closed the connection
+			t2.CloseStreams() // drop the pooled connections that n1 has closed
 			if err := t2.RequestVote("n1", raftTarget(m1), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 7 {
 				t.Fatalf("round %d: n1 answered with term %d, %v, want 7", round, vote.Term, err)
 			}
@@ -112,7 +112,7 @@ func TestRaft(t *testing.T) {
 			t.Errorf("connection made between two transports: got %v, want it accepted", err)
 		}
 
-		// If no next transport comes, the connection is refused.
+		// If no new transport is opened, the connection is rejected.
 		t1.Close()
 
 		t2.CloseStreams()
@@ -140,8 +140,8 @@ func grantVotes(t *testing.T, tr *raft.NetworkTransport, term uint64) {
 
 type peerKey struct{}
 
-// serveCalls runs a server whose answer names the caller. A request for /wait is never answered, and ends
-// when the caller gives up.
+// serveCalls runs an HTTP server whose response names the caller. A request for /wait gets no response, and ends when the caller
+// gives up.
 func serveCalls(t *testing.T, m *Mesh) *http.Server {
 	t.Helper()
 	s := &http.Server{
@@ -152,7 +152,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/wait" {
 				<-r.Context().Done()
-				// Do not answer. An answer could still reach the caller before the connection ends.
+				// Abort, because a normal response could still reach the caller before the connection ends.
 				panic(http.ErrAbortHandler)
 			}
 			fmt.Fprintf(w, "%s hears %s by %s", m.config.Name, r.Context().Value(peerKey{}), r.Proto)
@@ -229,7 +229,7 @@ func TestCalls(t *testing.T) {
 		_, err = call(t.Context(), c2, "https://n1/")
 		expectErrorWith(t, err, "http://NAME/path")
 
-		// One server is closed. Then the next one serves on the same mesh.
+		// After one HTTP server is closed, a new one can serve on the same mesh.
 		s2.Close()
 		_, err = call(t.Context(), c1, "http://N2.registry.example/")
 		expectRefusal(t, err, "N2.registry.example", cause.NotAccepting)
@@ -240,8 +240,8 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// TestAcceptedConnectionOutlivesListener checks that accepted connections stay usable after the listener was closed.
-// A server that shuts down closes its listener first, and then answers the last requests.
+// Accepted connections stay usable after the listener is closed. A server that shuts down closes its listener first, and then
+// finishes the last requests.
 func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -272,7 +272,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	})
 }
 
-// NameOf gives the peer's name only for a connection of a mesh.
+// NameOf returns the peer's name only for a Mesh connection.
 func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
@@ -286,7 +286,7 @@ func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 	}
 }
 
-// TestHandshakeDeadlineIsCleared checks that the deadline of the handshake does not end a connection that is in use.
+// The handshake's deadline must not close a connection that is in use.
 func TestHandshakeDeadlineIsCleared(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

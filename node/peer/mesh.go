@@ -28,21 +28,21 @@ type Mesh struct {
 	network   network
 	listener  net.Listener
 	identity  atomic.Pointer[identity]
-	refusals  *limit.Buckets[string] // limits the log lines about refused connections, by host
-	outsiders sync.Map               // name of a node that is no member -> the time.Time of its first refusal
+	refusals  *limit.Buckets[string] // rate-limits log lines about rejected connections, per host
+	outsiders sync.Map               // non-member's name -> time.Time of its first rejection
 	done      chan struct{}          // closed by Close
 	running   sync.WaitGroup
 
-	// For health.go.
+	// These fields feed the health checks in health.go.
 	reloadFails      atomic.Bool               // the certificate files cannot be read, or were refused
 	reached          atomic.Bool               // another node has connected
 	remoteDialFailed atomic.Pointer[time.Time] // when a dial to another machine last failed
 
-	reloading sync.Mutex             // guards the fields up to the next empty line
+	reloading sync.Mutex             // guards seen and refused
 	seen      pemfile.ChangeDetector // the certificate files as last read, whether accepted or not
-	refused   bool                   // those files were refused
+	refused   bool                   // the files last read were rejected
 
-	mu      sync.Mutex // guards the fields below; no I/O under it
+	mu      sync.Mutex // guards the fields below; never held during I/O
 	closed  bool
 	links   map[*link]struct{}
 	count   map[kind]int    // number of links of each kind
@@ -50,7 +50,7 @@ type Mesh struct {
 	layers  map[kind]*layer // the open layers
 	opened  chan struct{}   // closed and replaced when a layer is opened
 
-	unlinked map[string]time.Time // guarded by mu too: when a link of each member last closed
+	unlinked map[string]time.Time // when each member's connection last closed; guarded by mu
 }
 
 // kind is the purpose of a connection. For an authenticated incoming connection it is the dialler's first byte.
@@ -60,7 +60,7 @@ const (
 	kindRaft  kind = 'R'
 	kindCalls kind = 'C'
 	kindNew   kind = 0 // accepted, and not yet authenticated
-	kindOut   kind = 1 // dialled by this node; not limited here
+	kindOut   kind = 1 // dialled by this node; not subject to MaxConns
 )
 
 func (k kind) String() string {
@@ -85,11 +85,10 @@ type link struct {
 	// Guarded by mesh.mu:
 	kind   kind
 	owner  *layer // the Raft layer that closes it, or nil
-	member string // the node that was admitted on it; empty for a dialled link
+	member string // the authenticated member's name; empty for a dialled link
 
-	// groups is used only until the link is authenticated. When too many such links are open, pendingConns closes one from
-	// the largest group. These point to the shared sizes of the link's three groups, from the widest to the narrowest: links
-	// from members' addresses (or from all others), links from its address, and among those the idle (or handshaking) ones.
+	// groups points to the shared size counters of the three eviction groups that an unauthenticated link belongs to.
+	// pendingConns describes the groups, which are ordered from the widest to the narrowest.
 	groups [3]*int
 
 	peerCert peerCert // set after the TLS handshake
@@ -110,8 +109,9 @@ func (l *link) Close() error {
 	return l.Conn.Close()
 }
 
-// Open loads and checks the node's certificate, key and CA files, binds the port, and accepts connections from then on. The
-// error says which setting or file is wrong, and what was expected. If the files look half renewed, Open waits a few seconds.
+// Open loads and checks the node's certificate, key and CA files, binds the port, and starts accepting connections. The error
+// says which setting or file is wrong, and what was expected. If the files appear to be in the middle of a renewal, Open waits a
+// few seconds.
 func Open(c Config) (*Mesh, error) {
 	listen := net.ListenConfig{KeepAliveConfig: keepAlive()}
 	dialer := net.Dialer{KeepAliveConfig: keepAlive()}
@@ -151,18 +151,18 @@ func openOn(n network, c Config) (*Mesh, error) {
 // Addr returns the host:port that the mesh is bound to.
 func (m *Mesh) Addr() string { return m.listener.Addr().String() }
 
-// Raft returns a stream layer for a raft.NetworkTransport. Its Dial takes addresses that Target makes.
-// Closing it closes its connections, accepted and dialled.
+// Raft returns a stream layer for a raft.NetworkTransport. Its Dial expects addresses from RaftAddress. Closing the layer closes
+// its connections, both accepted and dialled.
 //
-// Raft may be called again, for a Raft that restarts; a layer that is still open is closed first. While no
-// layer is open, other nodes' connections wait for openWait, and are then refused with the reason.
+// Raft may be called again when Raft restarts; a layer that is still open is closed first. While no layer is open, other nodes'
+// connections wait for openWait, and are then rejected with a reason.
 func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
 
-// Calls returns a listener for the http.Server that answers the calls of other nodes. They are HTTP/1.1. Each
-// connection is a *tls.Conn with the handshake done.
+// RPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a
+// *tls.Conn that has completed its handshake.
 //
-// Closing the listener does not close accepted connections, because the server may still be answering on
-// them. Like Raft, Calls may be called again.
+// Closing the listener does not close accepted connections, because the server may still be responding on them. Like Raft,
+// RPCListener may be called again.
 func (m *Mesh) Calls() net.Listener { return m.openLayer(kindCalls) }
 
 // NameOf returns the name of the node at the other end of an accepted connection, from its verified
@@ -181,8 +181,8 @@ func NameOf(conn net.Conn) string {
 	return state.PeerCertificates[0].DNSNames[0]
 }
 
-// Close closes the port, both layers and every connection, and waits for the goroutines of the mesh.
-// Goroutines that use its connections get errors from them. A second Close does nothing more.
+// Close closes the port, both listeners and every connection, and waits for the mesh's goroutines. Callers that still use its
+// connections get errors. Calling Close again has no further effect.
 func (m *Mesh) Close() error {
 	m.mu.Lock()
 	if m.closed {

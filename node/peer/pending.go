@@ -7,15 +7,14 @@ import (
 	"slices"
 )
 
-// pendingConns tracks the accepted connections that are not yet authenticated as a member's. Metrics and exported names
-// call them strangers. Their number is limited. A new connection always gets a slot: if none is free, the oldest
-// connection of the largest group is evicted. So idle connections cannot lock a member out, whether they come from one
-// address or from many.
+// pendingConns tracks the accepted connections that have not yet authenticated as a member. Metrics call them strangers. Their
+// number is limited. A new connection always gets a slot: if none is free, the oldest connection of the largest group is evicted.
+// So idle connections cannot lock a member out, whether they come from one address or from many.
 //
 // Each connection belongs to three nested groups, which are compared in this order:
 //
-//   - the connections from members' addresses, or all others. Since the larger of the two loses a
-//     connection, the members can always keep half of the slots;
+//   - the connections from members' addresses, or all others. Since the larger of the two loses a connection, the members can
+//     always keep half of the slots;
 //   - the connections from the same address;
 //   - among these, the idle connections, or the ones that have started a TLS handshake.
 //
@@ -33,14 +32,14 @@ type pendingConns struct {
 // Indexes into link.groups. Index 0 is the top-level group.
 const (
 	addressGroup  = 1 // the connections from the same address
-	progressGroup = 2 // among those, the idle or the handshaking ones
+	progressGroup = 2 // the same address's idle, or handshaking, connections
 )
 
-// addrCounts holds the sizes of the groups of one address.
+// addrCounts counts the unauthenticated connections from one address.
 type addrCounts struct{ all, idle, handshaking int }
 
-// memberKey is the key of a member's address. A member has up to two: the one that this node dials, and the one that it
-// connects from. Members can move, so only the newest of each is kept.
+// memberKey identifies one of a member's two addresses: the address that this node dials, or the address that the member connects
+// from. Members can move, so only the newest of each is kept.
 type memberKey struct {
 	member  string
 	dialled bool // true for the address that this node dials
@@ -71,13 +70,13 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 		return nil
 	}
 
-	evicted = slices.MinFunc(s.waiting, evictionOrder) // MinFunc returns the first of equals, which is the oldest
+	evicted = slices.MinFunc(s.waiting, evictionOrder) // on a tie MinFunc returns the first, which is the oldest
 	s.remove(evicted)
 	s.evictions++
 	return evicted
 }
 
-// evictionOrder sorts the connection of the larger group first, comparing the groups level by level.
+// evictionOrder sorts connections in larger groups first. It compares the groups from the widest to the narrowest.
 func evictionOrder(a, b *link) int {
 	for i := range a.groups {
 		if more := *b.groups[i] - *a.groups[i]; more != 0 {
@@ -125,7 +124,8 @@ func (m *Mesh) noteMember(l *link, name string) {
 	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IP(l.RemoteAddr())
 }
 
-// Strangers returns the number of unauthenticated connections, and how many were evicted so far to make room for others.
+// UnauthenticatedConns returns the number of unauthenticated connections, and how many were evicted so far to make room for
+// others.
 func (m *Mesh) Strangers() (waiting int, evicted uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -134,7 +134,7 @@ func (m *Mesh) Strangers() (waiting int, evicted uint64) {
 
 var errEvicted = errors.New("the connection was dropped for a newer one: too many connections are unauthenticated")
 
-// IP returns the IP address of a TCP address, and the zero Addr for any other.
+// IPOf returns the IP address of a TCP address, and the zero Addr for any other kind of address.
 func IP(a net.Addr) netip.Addr {
 	tcp, ok := a.(*net.TCPAddr)
 	if !ok {
@@ -143,8 +143,8 @@ func IP(a net.Addr) netip.Addr {
 	return tcp.AddrPort().Addr().Unmap().WithZone("")
 }
 
-// Network returns the key by which connections are grouped: an IPv4 address, or the /64 prefix of an IPv6 address, since
-// one customer has a whole /64.
+// SubnetOf returns the key by which connections are grouped: an IPv4 address itself, or the /64 prefix of an IPv6 address, since
+// a single subscriber usually controls a whole /64.
 func Network(a netip.Addr) netip.Addr {
 	if a.Is6() {
 		if p, err := a.Prefix(64); err == nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// flood keeps many silent connections to addr open until the test ends. They come from the addresses in from,
-// in turn. When one is closed, flood opens another one.
+// flood keeps count idle connections to addr open until the test ends. They use the source addresses in from, round-robin. When a
+// connection is closed, flood opens another.
 func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())
@@ -54,7 +54,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
-				c1.HandshakeTimeout = time.Hour // nobody leaves by itself
+				c1.HandshakeTimeout = time.Hour // idle connections never time out
 				m1, m2 := open(t, c1), open(t, c2)
 				echo(t, m1.Raft())
 				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
@@ -64,8 +64,8 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 				})
 
 				for range 10 {
-					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
-					synctest.Wait()                    // a whole wave in no time could displace the member before its first byte
+					time.Sleep(300 * time.Millisecond) // the flood reconnects meanwhile
+					synctest.Wait()                    // an instant burst could evict the member before it sends its first byte
 					conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
 					if err != nil {
 						t.Fatal(err)
@@ -78,7 +78,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	}
 }
 
-// remote is a connection from an address.
+// remote is a fake connection with a given remote address.
 type remote struct {
 	net.Conn
 	addr net.Addr
@@ -87,12 +87,12 @@ type remote struct {
 func (r remote) RemoteAddr() net.Addr { return r.addr }
 
 // There are four slots for unauthenticated connections. When they are full, the oldest connection of the largest group is
-// evicted. Groups are compared first as members or strangers, then by address, and then as silent or handshaking. Each case
-// adds connections in order, and lists those that are not evicted.
+// evicted. Connections are grouped first by whether the address is a member's, then by address, and then as idle or handshaking.
+// Each case adds connections in order, and lists the ones that remain.
 func TestPendingConnectionEvictionOrder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, add, remaining string // addresses; "!" marks a begun handshake, and 10.0.0.1 is a member's
+		name, add, remaining string // addresses; "!" = handshake started; 10.0.0.1 is a member
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},

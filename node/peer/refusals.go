@@ -33,7 +33,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	level := slog.LevelWarn
 	if _, routine := errors.AsType[routineRefusal](reason); routine {
 		level = slog.LevelInfo
-		host += " routine" // must not hide a warning about the same host
+		host += " routine" // a separate rate limit, so that it cannot suppress a warning
 	}
 
 	if suppressed, ok := m.refusals.AllowLine(host, time.Now()); ok {
@@ -42,17 +42,17 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	}
 }
 
-// outsiderGrace is how long a node with a valid certificate may call without being a member before that is a warning. A new
-// node calls until its operator joins it, and a removed node until its operator stops it.
+// outsiderGrace is how long calls from a non-member with a valid certificate are logged at INFO before they become warnings. Such
+// calls are normal from a new node that is not joined yet, and from a removed node that is not stopped yet.
 const outsiderGrace = 10 * time.Minute
 
-// routineRefusal is the refusal of a call within outsiderGrace, or of a node that has hung up.
+// routineRefusal marks a rejection that is logged at INFO: a non-member's call within outsiderGrace, or a peer that hung up.
 type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate and is no member. Its Raft messages are routine only if
-// it was just removed: it may not have received the entry that removes it, and then stands for election.
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Its Raft connections are routine
+// only if it was just removed: it may have missed the entry that removes it, and then starts elections.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"
@@ -69,10 +69,10 @@ func (m *Mesh) refuseOutsider(name string, k kind) error {
 	return err
 }
 
-// removalMemory is how long after its last link has closed a node that is no member counts as just removed.
+// removalMemory is how long a non-member is treated as recently removed, after its last connection as a member has closed.
 const removalMemory = 2 * time.Minute
 
-// wasLinked reports whether a link that the named node got as a member is open, or has closed within removalMemory.
+// wasLinked reports whether the named node has a connection that it opened as a member, or had one within removalMemory.
 func (m *Mesh) wasLinked(name string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

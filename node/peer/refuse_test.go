@@ -18,8 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// TestInvalidConnectionsAreClosedAndLogged connects strangers to n1, one after the other. n1 must close each
-// connection, and log the reason for the operator.
+// Various invalid clients connect to n1. n1 must close each connection, and log the reason for the operator.
 func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	t.Parallel()
 
@@ -28,7 +27,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 		name    string
 		connect func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error)
 		log     string
-		reply   string // the reason that a node of this registry gets
+		reply   string // the rejection reason sent to an authenticated node
 	}{
 		{
 			name: "no client certificate",
@@ -188,7 +187,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	}
 }
 
-// handshake does the TLS handshake, as far as the server allows it, and sends the first bytes.
+// handshake attempts the TLS handshake and, if it succeeds, sends first.
 func handshake(addr string, config *tls.Config, first string) (net.Conn, error) {
 	raw, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
@@ -212,7 +211,7 @@ func send(addr, text string) (net.Conn, error) {
 	return conn, err
 }
 
-// TestDialRefuses checks the errors of a dial. They name the node, its address, and what was expected of it.
+// Dial errors name the node, its address, and what was expected of it.
 func TestDialRefuses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -225,7 +224,7 @@ func TestDialRefuses(t *testing.T) {
 		echo(t, m1.Raft())
 		r2 := m2.Raft()
 
-		// The target has an invalid port, or no node name.
+		// The address has an invalid port, or no node name.
 		_, err := r2.Dial(raftTarget(m2)+"x", 0)
 		expectErrorWith(t, err, "node n2 at")
 		_, err = r2.Dial("127.0.0.1:1", 0)
@@ -259,7 +258,7 @@ func TestDialRefuses(t *testing.T) {
 		_, err = r2.Dial(raftTarget(mute), 50*time.Millisecond)
 		expectErrorWith(t, err, "node n1 at")
 
-		// A server does the handshake, and then does not answer.
+		// A server completes the TLS handshake, and then never replies.
 		pair, err := tls.LoadX509KeyPair(c1.Cert, c1.Key)
 		if err != nil {
 			t.Fatal(err)
@@ -295,7 +294,7 @@ func TestDialRefuses(t *testing.T) {
 	})
 }
 
-// TestWildcardCertificateIsRefused checks that a certificate with a wildcard is not accepted as that of a node.
+// A wildcard certificate is not accepted as a node's certificate.
 func TestWildcardCertificateIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -316,7 +315,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 	})
 }
 
-// MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its place.
+// MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its slot.
 func TestMaxConns(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -356,8 +355,7 @@ func TestMaxConns(t *testing.T) {
 	})
 }
 
-// TestMaxHandshakes checks that the oldest stranger's connection is closed to make room for a new one, and
-// that the log says so.
+// At MaxHandshakes, the oldest unauthenticated connection is closed to make room for a new one, and the eviction is logged.
 func TestMaxHandshakes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -388,7 +386,7 @@ func TestMaxHandshakes(t *testing.T) {
 	})
 }
 
-// TestUnacceptedConnectionIsClosed checks that connections are closed if no server accepts them.
+// A connection is closed if no server accepts it.
 func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -409,7 +407,7 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	})
 }
 
-// Refusals of one host are logged at most once in refusalEvery. The next line counts those that were left out.
+// Rejections from one host are logged at most once per refusalLogInterval. The next line reports how many were suppressed.
 func TestRefusalLogIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
@@ -429,7 +427,8 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 	})
 }
 
-// A new or removed node calls for a while. That becomes a warning if it lasts, or if the node sends Raft messages.
+// Calls from a non-member, such as a new or removed node, are logged at INFO at first. They become warnings if they continue, or
+// if the node opens a Raft connection.
 func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
@@ -450,7 +449,8 @@ func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
 	})
 }
 
-// A removed node may stand for election until its operator stops it. Later, its certificate may be in a thief's hands.
+// A removed node may start elections until its operator stops it, so its Raft connections are logged at INFO at first. Later
+// connections are warnings, because its key may have been stolen.
 func TestRemovedNodeIsRoutineOnlyAtFirst(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -469,7 +469,7 @@ func TestRemovedNodeIsRoutineOnlyAtFirst(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_ = readAnswer(conn) // the log shows a refusal
+			_ = readAnswer(conn) // a rejection is checked through the log
 			conn.Close()
 			synctest.Wait()
 		}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// This file verifies the certificates of open connections again. TLS checks a certificate only during the handshake, so
-// a connection would otherwise outlive the expiry of its certificate, or the removal of its authority.
+// This file re-verifies the certificates of open connections. TLS checks a certificate only during the handshake, so a connection
+// would otherwise outlive the expiry of its certificate, or the removal of its CA.
 
 // peerCert is the certificate chain that a peer presented, and the usage that it must allow: server or client
 // authentication.
@@ -24,11 +24,11 @@ func (m *Mesh) rememberPeerCert(l *link, conn *tls.Conn, usage x509.ExtKeyUsage)
 	l.peerCert = peerCert{chain, usage}
 }
 
-// closeUnverified closes each connection whose peer would now fail the handshake. Its users get an error. A legitimate
-// node then reconnects with its current certificate.
+// closeUnverified closes each connection whose peer's certificate would now fail the handshake. A legitimate node then reconnects
+// with its current certificate.
 func (m *Mesh) closeUnverified(now time.Time) {
 	id := m.identity.Load()
-	if id == nil { // Open has refused the files: there are no connections
+	if id == nil { // Open rejected the files, so there are no connections
 		return
 	}
 

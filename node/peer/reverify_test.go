@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. As in
-// the guide, all nodes first trust a second CA too, then get certificates from it, and then trust only the second CA.
+// Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. As in the guide,
+// all nodes first add a second trusted CA, then get certificates from it, and then trust only the second CA.
 func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			"a call to it":      dial(n1, intruder, kindCalls), // an honest node calls the intruder
 		}
 
-		streaming, streamed := dial(intruder, n1, kindRaft), make(chan struct{}) // like a state that is being sent
+		streaming, streamed := dial(intruder, n1, kindRaft), make(chan struct{}) // simulates a snapshot transfer
 		if err := streaming.SetDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
@@ -83,11 +83,11 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 		previous, _, _ := ca.authority.PEM()
 		trusted, _, _ := next.PEM()
 
-		// Step 1: trust both authorities.
+		// Step 1: trust both CAs.
 		replaceFile(t, ca.path("ca"), append(trusted, previous...))
 		reload()
 
-		// Step 2: use certificates of the new authority.
+		// Step 2: switch to certificates from the new CA.
 		ca.issueAt(t, "n1", next, time.Now(), "n1")
 		ca.issueAt(t, "n2", next, time.Now(), "n2")
 		reload()
@@ -96,7 +96,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			ping(t, conn) // its certificate is still trusted
 		}
 
-		// Step 3: trust only the new authority. This must close the intruder's connections, but not the honest one.
+		// Step 3: trust only the new CA. This must close the intruder's connections, but not the honest node's.
 		replaceFile(t, ca.path("ca"), trusted)
 		reload()
 
@@ -116,7 +116,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	})
 }
 
-// endlessReader is a stream without end.
+// endlessReader never returns EOF.
 type endlessReader struct{}
 
 func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Certificate describes the files that are in use.
+// Certificate returns a summary of the node certificate and CAs that are in use.
 func (m *Mesh) Certificate() wire.NodeCertificate { return m.identity.Load().summary }
 
-// Certificate describes the files as they are on disk. The error is that of CheckFiles.
+// Certificate returns a summary of the node certificate and CAs in the files on disk. It returns the same errors as CheckFiles.
 func (c Config) Certificate() (wire.NodeCertificate, error) {
 	id, err := c.load(time.Now())
 	if err != nil {

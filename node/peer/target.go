@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Target returns the address that the Raft stream layer dials: the node's name and where it listens,
-// "n2=host:port". It checks neither; Dial returns an error if they are wrong.
+// RaftAddress returns the address that the Raft stream layer dials, in the form "n2=host:port". It validates neither argument;
+// Dial returns an error if they are wrong.
 func Target(name, hostport string) string { return name + "=" + hostport }
 
-// parseTarget splits and checks an address that Target made.
+// parseRaftAddress splits and validates an address from RaftAddress.
 func parseTarget(target string) (name, hostport string, err error) {
 	name, hostport, ok := strings.Cut(target, "=")
 	if !ok {

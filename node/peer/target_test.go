@@ -2,7 +2,7 @@ package peer
 
 import "testing"
 
-// A target has the form NAME=HOST:PORT. All three parts are required, and the name must be a valid node name, not an IP
+// A Raft address has the form NAME=HOST:PORT. All three parts are required, and the name must be a valid node name, not an IP
 // address.
 func TestTarget(t *testing.T) {
 	t.Parallel()
@@ -17,7 +17,7 @@ func TestTarget(t *testing.T) {
 	}
 }
 
-// Whatever parseTarget accepts, Target writes back unchanged.
+// Every address that parseRaftAddress accepts survives a round trip through RaftAddress.
 func FuzzParseTarget(f *testing.F) {
 	for _, seed := range []string{"n2=127.0.0.1:7500", "n2=[::1]:1", "a.b-c_d=h:http", "n2==:", "=", ""} {
 		f.Add(seed)

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// RetryAfter is the default time that a caller is told to wait before a retry. With the default settings, an election
-// takes less.
+// RetryAfter is the default delay that a caller is told to wait before a retry. It is longer than an election takes with the
+// default settings.
 const RetryAfter = time.Second
 
 // Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
@@ -21,13 +21,13 @@ func Unavailable(format string, args ...any) error {
 	}
 }
 
-// Unreached is the error of a call that got no answer. Its kind is Unavailable.
+// UnreachableError is the error of a call that got no response. Its kind is Unavailable.
 type Unreached struct {
 	name  string
 	Cause error // wraps ErrNotSent if the request never reached the other node
 }
 
-// Error names the node, its address and the reason, each once.
+// Error returns a message that names the node, its address and the reason, without repeating any of them.
 func (e *Unreached) Error() string {
 	if dial, ok := errors.AsType[*DialError](e.Cause); ok {
 		return errtext.Once(fmt.Sprintf("node %s cannot be reached at %s: %v", e.name, dial.Address, dial.Err))
@@ -50,33 +50,34 @@ func (e *DialError) Error() string {
 }
 func (e *DialError) Unwrap() error { return e.Err }
 
-// Planned marks the error of a node that is being stopped on purpose, which is routine for the nodes that get it. The mark
-// survives a call.
+// PlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
+// recognises the error even after it has crossed an RPC.
 func Planned(err error) error { return planned{err} }
 
 type planned struct{ error }
 
 func (p planned) Unwrap() error { return p.error }
 
-// IsPlanned reports whether err has the mark of Planned.
+// IsPlannedStop reports whether err was wrapped by PlannedStop.
 func IsPlanned(err error) bool {
 	_, marked := errors.AsType[planned](err)
 	return marked
 }
 
-// These errors survive a call: if the remote handler returns one of them, errors.Is finds it on the calling side.
+// These errors keep their identity across an RPC: if the remote handler returns one of them, errors.Is finds it on the calling
+// side.
 var (
-	// ErrTwin is the answer to a duplicate node: another process with the caller's node name is running at the address
-	// that the cluster knows for that node.
+	// ErrDuplicateNode is returned to a duplicate node: another process with the caller's node name is running at that node's
+	// known address.
 	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
-	// ErrCallerNotMember is the answer to a node that is not a member of the cluster. Its text is for that node's clients.
+	// ErrCallerNotMember is returned to a node that is not a member of the cluster. Its text is addressed to that node's clients.
 	ErrCallerNotMember = &registry.Error{
 		Kind: registry.Unavailable, RetryAfter: RetryAfter, Cause: cause.NotMember,
 		Detail: "the node that was asked is not a member of the registry any more: ask another",
 	}
 
-	// ErrNoLeader is the answer of a node that is not the leader. Nothing was done, so a retry is safe.
+	// ErrNoLeader is returned by a node that is not the leader. Nothing was done, so a retry is safe.
 	ErrNoLeader = &registry.Error{
 		Kind: registry.Unavailable, RetryAfter: RetryAfter, Cause: cause.NoLeader,
 		Detail: "this node does not lead, or not yet: nothing was written, try again",

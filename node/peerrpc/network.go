@@ -27,7 +27,7 @@ func (p Peer) Validate() error {
 	return nil
 }
 
-// CheckAddress refuses addresses to which other nodes could not connect.
+// CheckAddress rejects addresses that other nodes could not connect to.
 func CheckAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host == "" {
@@ -46,19 +46,19 @@ func CheckAddress(address string) error {
 // Network is the transport between the nodes of a registry (mutual TLS on one port). Package node implements it
 // with node/peer. Tests implement it with a network that loses messages.
 type Network interface {
-	// Connect opens the node's connections. From then on, answer serves the calls of other nodes, and address resolves
-	// node names. At most one Links is open at a time.
-	Connect(address func(name string) (hostport string, ok bool), answer Answer) (Links, error)
+	// Connect opens the node's connections. From then on, handler serves the calls of other nodes, and address resolves node
+	// names. At most one Links is open at a time.
+	Connect(address func(name string) (hostport string, ok bool), handler Answer) (Links, error)
 }
 
-// Answer is the handler for calls from other nodes. from is the caller's name, which the network has authenticated. The
-// handler must be safe for concurrent use.
+// Handler handles a call from another node. from is the caller's name, which the network has authenticated. A Handler must be
+// safe for concurrent use.
 type Answer func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
 
 // Links are a node's connections to the others. All methods are safe for concurrent use.
 type Links interface {
-	// Transport begins to receive Raft's messages. It is called at most once. The caller closes the
-	// transport, then the Links.
+	// Transport returns the Raft transport, and starts receiving Raft messages. It is called at most once. The caller closes the
+	// transport before the Links.
 	Transport() (raft.Transport, error)
 
 	// Call calls method on the named node. After an error the other node may still have executed the call, unless the
@@ -69,49 +69,48 @@ type Links interface {
 	Close() error
 }
 
-// MaxSnapshotPause is how long the transfer of a snapshot may stand still. TCP doubles its pause before each retransmission, so
-// after an outage of half a minute the next bytes can take a whole one.
+// MaxSnapshotPause is how long a snapshot transfer may stall. TCP doubles its retransmission timeout each time, so after a 30 s
+// outage the next bytes can take a full minute.
 const MaxSnapshotPause = 90 * time.Second
 
 // Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }
 
-// RaftGuard is implemented by Links that know which node is at the other end of each of Raft's connections.
+// RaftGuard is implemented by Links that can filter Raft connections by the peer's authenticated name.
 type RaftGuard interface {
-	// GuardRaft must be called before Transport. Whenever bytes arrive on a connection that another node has opened, the Links
-	// call accepts with that node's authenticated name. If it returns false, they drop the bytes and end the connection.
+	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection, the
+	// Links call accepts with the peer's authenticated name. If it returns false, they drop the bytes and close the connection.
 	GuardRaft(accepts func(from string) bool)
 }
 
 // ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
 var ErrNotSent = errors.New("not sent")
 
-// Prober is implemented by Links that can call a node at an explicit address, instead of the one that they know for it.
+// Prober is implemented by Links that can call a node at an explicit address, instead of its known address.
 type Prober interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 
-// IsName reports whether name is a valid name for a node: 1 to 63 of a-z, 0-9, . and -, with a letter or
-// digit at both ends.
+// IsValidName reports whether name is a valid name for a node: 1 to 63 of a-z, 0-9, . and -, with a letter or digit at both ends.
 func IsName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 
-// Profile is what a node tells another about itself for dcann cluster status. Only the operator may see it.
+// NodeProfile is a node's description of itself, for dcann cluster status. Only the operator may see it.
 type Profile struct {
-	Listed   []Peer            `cbor:"1,keyasint,omitempty"` // the setting node, as the next start would read it
-	Settings map[string]string `cbor:"2,keyasint,omitempty"` // the settings in use that voters usually share, by name
-	Warnings []string          `cbor:"3,keyasint,omitempty"` // from its own checks, such as those of its certificates
-	Notes    []string          `cbor:"4,keyasint,omitempty"` // what need not be a fault of the cluster, such as the error of one witness
+	Listed   []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
+	Settings map[string]string `cbor:"2,keyasint,omitempty"` // active settings that voters usually share, by name
+	Warnings []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as of its certificates
+	Notes    []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
 
-	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // what it has loaded
+	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // the certificate in use
 
-	// Releases before 0.22.0 send neither of these.
+	// Releases before 0.22.0 send neither Release nor Backups.
 	Release string       `cbor:"6,keyasint,omitempty"`
 	Backups *BackupTimes `cbor:"7,keyasint,omitempty"`
 }
 
-// BackupTimes has the Unix times of a member's last full backup and last change file. 0 means that it has recorded none.
+// BackupTimes holds the Unix times of a member's last full backup and last change file. 0 means that none is recorded.
 type BackupTimes struct {
 	Full    int64 `cbor:"1,keyasint,omitempty"`
 	Changes int64 `cbor:"2,keyasint,omitempty"`

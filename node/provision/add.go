@@ -7,15 +7,16 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// Addition is a checked plan to add nodes to a cluster directory.
+// AddNodesPlan is a validated plan to add nodes to a cluster directory.
 type Addition struct {
 	Cluster *Cluster
 
 	added  []Node
-	voters []member // the added nodes inherit their settings
+	voters []member // the new nodes inherit these voters' settings
 }
 
-// PlanAddition reads a cluster directory, and checks that these nodes fit into it. It writes nothing. dir must be absolute.
+// PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. dir must be
+// absolute.
 func PlanAddition(env Env, dir string, added []Node, options NodeOptions) (*Addition, error) {
 	d, err := Open(env, dir)
 	if err != nil {
@@ -46,7 +47,7 @@ func PlanAddition(env Env, dir string, added []Node, options NodeOptions) (*Addi
 	return &Addition{Cluster: d, added: added, voters: voters}, nil
 }
 
-// VoterConfigFile returns the settings file of a voter, which can let the new nodes join.
+// VoterConfigFile returns the settings file of an existing voter, through which the new nodes can be joined.
 func (a *Addition) VoterConfigFile() string { return a.voters[0].file }
 
 // Write creates the directories of the new nodes.

@@ -23,22 +23,22 @@ import (
 
 // Cluster is a cluster directory, as dcann cluster init writes it.
 type Cluster struct {
-	Dir     string // absolute
+	Dir     string // absolute path
 	Country registry.Country
 
 	env      Env
 	founders []peerrpc.Peer
 	logHost  string   // empty if the nodes have no checkpoint key
-	plan     []Node   // all nodes, once the directory is written
-	members  []member // the nodes that Open has found
+	plan     []Node   // all nodes that the directory will hold
+	members  []member // the existing nodes that Open found
 
-	policy        []byte // signed, ends with a line feed
-	accreditation []byte // PEM; nil if the policy was signed elsewhere
-	checkpointKey []byte // the content of its key file
+	policy        []byte // the signed policy, ending in a newline
+	accreditation []byte // accreditation key as PEM; nil if the policy was signed elsewhere
+	checkpointKey []byte // contents of the checkpoint key file
 	authority     *peer.Authority
-	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
+	trusted       []byte // PEM certificates of all CAs that the nodes trust
 	extras        extras
-	more          map[string][]byte // further files, by their paths in the directory
+	more          map[string][]byte // additional files, keyed by path in the directory
 }
 
 func newCluster(env Env, dir string) *Cluster {
@@ -49,7 +49,7 @@ func newCluster(env Env, dir string) *Cluster {
 // ConfigFile returns the absolute path of a node's settings file.
 func (d *Cluster) ConfigFile(name string) string { return d.path(name, nodeFile) }
 
-// logKey returns the key of the registry's first log, as trust files write it.
+// logKey returns the verifier key of the registry's first log, in the format of trust files.
 func (d *Cluster) logKey() (string, error) {
 	if d.logHost == "" {
 		return "", errors.New("the registry signs no log, so it cannot prove its answers: set --log-host to your host name")
@@ -64,7 +64,7 @@ func (d *Cluster) logKey() (string, error) {
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
 func (d *Cluster) publishedTrust() []byte {
 	if policy, set := d.extras.settings["policy"]; set && policy == "" {
-		return nil // it will be restored from a backup, and so its origin is not known yet
+		return nil // the registry will be restored from a backup, so its origin is unknown
 	}
 	key, err := d.logKey()
 	if text := d.extras.files["witnesses"]; err != nil || text != nil {
@@ -74,12 +74,12 @@ func (d *Cluster) publishedTrust() []byte {
 	return text
 }
 
-// IsFounder reports whether the setting node lists this name. Any other node has to join.
+// IsFounder reports whether the named node is a founding member, listed in the 'node' setting. Any other node has to join.
 func (d *Cluster) IsFounder(name string) bool {
 	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == name })
 }
 
-// Secrets names the files that must never be copied to a node.
+// SecretFileNames lists, as a phrase for messages, the files that must never be copied to a node.
 func (d *Cluster) Secrets() string {
 	names := authorityKeyFile
 	if d.accreditation != nil {
@@ -99,12 +99,12 @@ func (d *Cluster) BackupKeyFile() string {
 	return filepath.Join(d.Dir, backupKey)
 }
 
-// WaitsForFounding reports whether empty nodes wait for dcann cluster found.
+// RequiresManualBootstrap reports whether empty nodes wait for dcann cluster found before they bootstrap the registry.
 func (d *Cluster) WaitsForFounding() bool {
 	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
 }
 
-// Write creates the whole directory of NewCluster or NewCountry, or nothing.
+// Write atomically creates the directory that NewCluster or NewCountry has planned.
 func (d *Cluster) Write() error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
@@ -168,7 +168,7 @@ func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 	return all, nil
 }
 
-// checkYAML reads a configuration as dcann serve will, to report its mistakes now.
+// checkYAML parses a node's settings as dcann serve will, so that mistakes are reported early.
 func (d *Cluster) checkYAML(n Node, text []byte) error {
 	if _, err := d.env.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)

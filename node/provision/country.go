@@ -13,28 +13,29 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ProposalFile is the name of the zone's first proposal in a country's directory.
+// ProposalFile is the name of the file in a country's directory that holds the root zone's first proposal.
 const ProposalFile = "proposal.json"
 
-// The keys that a country's directory has beside those of a cluster directory and of its servers.
+// Key files that only a country's directory has, in addition to the cluster's and the servers' keys.
 const (
 	providerKey = "provider-key.pem"
 	backupKey   = "backup-key.txt"
 )
 
-// CountryOptions describe the first country of a network. Errors name each option like its flag of dcann country init.
+// CountryOptions describe the first country of a network. Errors refer to each option by its flag in dcann country init.
 type CountryOptions struct {
-	Dir               string // absolute
+	Dir               string // absolute path
 	Code              registry.Country
-	Domain            string // the parent of the servers' names
+	Domain            string // parent domain of the servers' host names
 	Operator, Contact string
-	Members           []string // of the zone's board, each as NAME=KEY
+	Members           []string // the root zone's board members, each as NAME=KEY
 	Servers           []Server // from ParseServers
-	CheckpointKey     string   // the name of a key, as a keyring finds it; empty for a new key
-	ManualFounding    bool     // a test country's empty nodes wait too
+	CheckpointKey     string   // a key name for the keyring; empty to generate a key
+	ManualFounding    bool     // require dcann cluster found even for a test country
 }
 
-// NewCountry makes the keys and the settings of all servers of a country, and the first proposal of its zone. It writes nothing.
+// NewCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes
+// nothing.
 func NewCountry(env Env, o CountryOptions) (*Cluster, *board.Proposal, error) {
 	d := planCluster(env, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
 	entry := federation.Country{Code: o.Code, Operator: o.Operator, Contact: o.Contact}
@@ -115,7 +116,7 @@ func (o CountryOptions) addServers(d *Cluster, backupRecipient string) (map[stri
 	return keys, nil
 }
 
-// propose returns the first proposal of a zone with this country, its witness and its auditors.
+// propose returns the first proposal for a root zone that lists this country, its witness and its auditors.
 func (o CountryOptions) propose(env Env, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
 	p := board.Propose(nil, env.Now())
 	first := o.Servers[0]

@@ -20,12 +20,12 @@ import (
 
 const publishedDir = "zone"
 
-// CountryDir is a directory that was written for NewCountry.
+// CountryDir is a country's directory on disk, as dcann country init writes it.
 type CountryDir struct {
 	env     Env
 	dir     string
 	servers []Server
-	first   int // the index of the server that keeps the zone
+	first   int // index of the server that runs the root zone's keeper
 }
 
 // OpenCountry finds the servers in a country's directory.
@@ -39,7 +39,8 @@ func OpenCountry(env Env, dir string) (*CountryDir, error) {
 	return &CountryDir{env: env, dir: dir, servers: servers, first: first}, nil
 }
 
-// PublishZone publishes the first proposal with the online key of the first server, unless that is done.
+// PublishZone publishes the root zone from the first proposal, signed with the first server's online key. It does nothing if the
+// zone is already published.
 func (c *CountryDir) PublishZone() error {
 	text, err := input.JSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposal)
 	if err != nil {
@@ -61,17 +62,17 @@ func (c *CountryDir) PublishZone() error {
 	return err
 }
 
-// Archives has a tar archive for each server of a country.
+// Archives holds a tar archive for each of a country's servers.
 type Archives struct {
 	Paths    []string
-	First    string // the path of the archive with the zone
-	RootFile string // the zone's first root
+	First    string // path of the archive that contains the root zone
+	RootFile string // path of the root zone's first root file
 
 	contents [][]byte // in the order of Paths
 }
 
-// Pack copies the root of the published zone to each node's directory, and returns the archives without writing them. check
-// validates a node's settings file, once that node has the root.
+// Pack copies the published zone's root file to each node's directory, and returns the archives without writing them. It calls
+// check to validate each node's settings file, after that node has received the root file.
 func (c *CountryDir) Pack(check func(configFile string) error) (*Archives, error) {
 	all := &Archives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)
@@ -98,7 +99,7 @@ func (c *CountryDir) Pack(check func(configFile string) error) (*Archives, error
 	return all, nil
 }
 
-// Write saves the archives, for their owner alone.
+// Write saves the archives with mode 0600.
 func (a *Archives) Write() error {
 	for i, path := range a.Paths {
 		if err := replaceFile(path, a.contents[i], 0o600); err != nil {
@@ -108,8 +109,8 @@ func (a *Archives) Write() error {
 	return nil
 }
 
-// packServer returns the archive. It names the users, whose numbers differ from machine to machine. It has no entries for
-// directories, so that those of the packages keep their owners and modes.
+// packServer returns a server's tar archive. File owners are given by name, because user IDs differ between machines. The archive
+// has no directory entries, so that the directories which the OS packages created keep their owners and modes.
 func packServer(env Env, dir string, server Server) ([]byte, error) {
 	var archive bytes.Buffer
 	settings, failure := server.settings()

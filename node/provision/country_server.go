@@ -14,23 +14,23 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// serverSettings is the template of a server's files, but for the node's, under their paths on that server.
+// serverSettings is the template for a server's settings files, except the node's. Each file is named by its path on the server.
 //
 //go:embed country.tmpl
 var serverSettings string
 
 const (
 	settingsDir = "etc/dcann/"
-	backupFlags = settingsDir + "backup.env" // for the timers; earlier releases put the recipient there
+	backupFlags = settingsDir + "backup.env" // read by the backup timers; earlier releases put the age recipient there
 )
 
-// Server is one machine of a country. Each runs a node, an auditor and a resolver: clients demand an auditor's
-// cosignature, so a single auditor would take all new proofs down with its machine.
+// Server is one machine of a country. Each runs a node, an auditor and a resolver. Clients require an auditor's cosignature, so
+// with a single auditor, one machine's outage would stop all new proofs.
 type Server struct {
 	Node
 	Domain string
-	First  bool // it also runs the zone's keeper, the witness, the gate and the wallet's host
-	Single bool // the country was made without --node, so no host name and no path has the node's name
+	First  bool // also runs the zone's keeper, the witness, the gate and the wallet host
+	Single bool // created without --node, so host names and paths omit the node's name
 
 	BackupRecipient string // an age public key
 }
@@ -40,7 +40,8 @@ func singleServer(domain string) Server {
 	return Server{Node: n, Domain: domain, First: true, Single: true}
 }
 
-// ParseServers reads servers, each as NAME[=ADDRESS[,HTTP]]. Without any, the country has a single trial server.
+// ParseServers parses server specifications of the form NAME[=ADDRESS[,HTTP]]. If there are none, it returns a single trial
+// server.
 func ParseServers(nodes []string, domain string) (servers []Server, _ error) {
 	if len(nodes) == 0 {
 		return []Server{singleServer(domain)}, nil
@@ -79,7 +80,7 @@ func nodesOf(servers []Server) (plan []Node) {
 
 // findServers returns the servers in a country's directory, without their addresses.
 func findServers(dir string) (servers []Server) {
-	entries, _ := os.ReadDir(dir) // the caller reports the files that it misses
+	entries, _ := os.ReadDir(dir) // the caller reports any missing files
 	has := func(path string) bool {
 		_, err := os.Stat(filepath.Join(dir, path))
 		return err == nil
@@ -99,7 +100,7 @@ func findServers(dir string) (servers []Server) {
 	return servers
 }
 
-// Host is the public name of the node.
+// Host returns the node's public host name.
 func (s Server) Host() string {
 	if s.Single {
 		return "registry." + s.Domain
@@ -107,7 +108,7 @@ func (s Server) Host() string {
 	return s.Name + "." + s.Domain
 }
 
-// Auditor is the name in the auditor's key.
+// Auditor returns the key name of this server's auditor.
 func (s Server) Auditor() string {
 	if s.Single {
 		return "auditor." + s.Domain
@@ -122,16 +123,17 @@ func (s Server) auditorURL() string {
 	return "https://" + s.Host() + "/auditor"
 }
 
-// Zone is the setting zone. If its sources fail, a follower asks the zone's registries.
+// Zone returns the value of the 'zone' setting: the URLs of the root zone. If these URLs fail, a server falls back to the
+// registries that the zone lists.
 func (s Server) Zone() string {
 	public := "https://zone." + s.Domain + "/zone"
 	if s.Single {
-		return "http://127.0.0.1:7412/zone," + public // the first needs no certificate
+		return "http://127.0.0.1:7412/zone," + public // the local URL needs no TLS certificate
 	}
 	return public
 }
 
-// path returns where the country's directory has a file of this server.
+// path maps a file's path on this server to its path in the country's directory.
 func (s Server) path(onServer string) string {
 	if s.Single {
 		return onServer
@@ -146,7 +148,7 @@ func (s Server) archive() string {
 	return s.Name + ".tar"
 }
 
-// keyUsers returns the services with a key of their own. The packages run each as the user dcann-NAME.
+// keyUsers returns the services that have their own key. The OS packages run each service as the user dcann-NAME.
 func (s Server) keyUsers() []string {
 	if s.First {
 		return []string{"zone", "witness", "audit", "gate"}
@@ -156,7 +158,7 @@ func (s Server) keyUsers() []string {
 
 func keyOf(service string) string { return settingsDir + service + "-key.pem" }
 
-// settings returns the files of serverSettings that this server has.
+// settings renders the serverSettings template for this server, and returns the files.
 func (s Server) settings() ([]txtar.File, error) {
 	var text bytes.Buffer
 	err := template.Must(template.New("").Parse(serverSettings)).Execute(&text, s)

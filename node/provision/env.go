@@ -8,26 +8,27 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Env is what provisioning needs from its caller.
+// Env holds the dependencies that the caller provides.
 type Env struct {
 	Now  func() time.Time
 	Say  func(format string, args ...any) // reports a warning or progress
 	Keys *keyring.Keyring
 
-	// The other fields read and edit a node's settings file. The caller has the rules, since they are those of its flags.
+	// The remaining fields read and edit a node's settings file. The caller implements them, because the file follows the rules
+	// of its flags.
 
-	// ReadConfig returns the checked configuration that a file alone describes.
+	// ReadConfig reads and validates a settings file, without applying flags or environment variables.
 	ReadConfig func(path string) (node.Config, error)
 
-	// ParseConfig is ReadConfig for the text of a file that may not be at path yet.
+	// ParseConfig is like ReadConfig, but reads the settings from text. The file at path need not exist yet.
 	ParseConfig func(text io.Reader, path string) (node.Config, error)
 
-	// SettingsIn returns the values in a file as they are written, by name.
+	// RawSettings returns a file's settings as they are written, keyed by name.
 	SettingsIn func(path string) (map[string]string, error)
 
-	// FilesOf returns the files that the settings in a file name for reading. path is absolute.
+	// ReferencedFiles returns the input files that a settings file refers to. path must be absolute.
 	FilesOf func(path string) ([]string, error)
 
-	// ReplaceSetting returns the text of the file at path with lines in place of the named setting.
+	// ReplaceSetting returns saved, the text of the file at path, with the named setting replaced by lines.
 	ReplaceSetting func(saved []byte, path, name string, lines []string) ([]byte, error)
 }

@@ -21,34 +21,35 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// extras are the settings that dcann cluster init writes beside those that every node has.
+// extras holds the optional settings that dcann cluster init writes in addition to the ones that every node has.
 type extras struct {
-	settings map[string]string // by name; a value may have nodeMark
-	files    map[string][]byte // by the name of their setting
-	cert     [2]string         // paths of --tls-cert and --tls-key; they may have nodeMark
+	settings map[string]string // keyed by name; values may contain nodePlaceholder
+	files    map[string][]byte // contents of files to copy, keyed by setting name
+	cert     [2]string         // paths of --tls-cert and --tls-key; may contain nodePlaceholder
 }
 
-// nodeMark stands for the name of each node.
+// nodePlaceholder is replaced by each node's name.
 const nodeMark = "{node}"
 
-// extrasHeading stands above the extras in a node.yaml.
+// extrasHeading is the comment line above the optional settings in a node.yaml.
 const extrasHeading = "# Further settings: dcann serve --help explains them."
 
-// extraFiles are the names of the copies in a node's directory, by their setting. Any other is named like its setting.
+// extraFiles maps a setting to the name of its file's copy in a node's directory. For any other setting, the copy is named after
+// the setting.
 var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
 	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
 
-// NodeOptions are further settings for the nodes that are written. All are optional. Errors name each like its flag of
-// dcann cluster init. In TLSCert, TLSKey and Settings, {node} stands for each node's name.
+// NodeOptions are optional settings for the new nodes. Errors refer to each option by its flag in dcann cluster init. In TLSCert,
+// TLSKey and Settings, {node} is replaced by each node's name.
 type NodeOptions struct {
-	TLSCert, TLSKey string   // the paths of the certificate for HTTPS and of its key, which are copied
+	TLSCert, TLSKey string   // paths of the HTTPS certificate and key, which are copied
 	Zone            []string // URLs or directories of the root zone
-	ZoneRoot        string   // the path of the zone's trusted root, which is copied
-	Witnesses       string   // the path of a trust file, which is copied with the line of the registry's log
+	ZoneRoot        string   // path of the root zone's trusted root file, which is copied
+	Witnesses       string   // path of a trust file; its copy gets a line for the registry's log
 	Settings        []string // any other settings, as NAME=VALUE
 }
 
-// apply adds the options to d.extras. d has its checkpoint key, if it is to have one.
+// apply adds the options to d.extras. If the cluster has a checkpoint key, it must already be set in d.
 func (d *Cluster) apply(o NodeOptions) (err error) {
 	if (o.TLSCert == "") != (o.TLSKey == "") {
 		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", o.TLSCert, o.TLSKey)
@@ -57,13 +58,13 @@ func (d *Cluster) apply(o NodeOptions) (err error) {
 	x := &d.extras
 	x.cert = [2]string{o.TLSCert, o.TLSKey}
 	if len(o.Zone) > 0 {
-		places := slices.Clone(o.Zone)
-		for i, place := range places {
-			if !strings.Contains(place, "://") {
-				places[i], _ = filepath.Abs(place) // --dir was made absolute in the same way
+		locations := slices.Clone(o.Zone)
+		for i, location := range locations {
+			if !strings.Contains(location, "://") {
+				locations[i], _ = filepath.Abs(location) // --dir was made absolute in the same way
 			}
 		}
-		x.settings["zone"] = strings.Join(places, ",")
+		x.settings["zone"] = strings.Join(locations, ",")
 	}
 
 	if o.ZoneRoot != "" {
@@ -94,7 +95,7 @@ func (d *Cluster) apply(o NodeOptions) (err error) {
 	return nil
 }
 
-// splitSetting splits a value of --set.
+// splitSetting splits a NAME=VALUE argument of --set.
 func splitSetting(text string) (name, value string, ok bool) {
 	name, value, ok = strings.Cut(text, "=")
 	return strings.TrimLeft(strings.TrimSpace(name), "-"), strings.TrimSpace(value), ok
@@ -102,8 +103,8 @@ func splitSetting(text string) (name, value string, ok bool) {
 
 var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 
-// readWitnesses returns a trust file with the line of the registry's own log. Nobody can know that line before a new
-// registry's key is made.
+// readWitnesses reads a trust file, and adds the line for the registry's own log if it is missing. The operator cannot write that
+// line in advance, because it contains the new registry's key.
 func (d *Cluster) readWitnesses(path string) ([]byte, error) {
 	text, err := input.TrustFile(path)
 	if err != nil {
@@ -114,7 +115,7 @@ func (d *Cluster) readWitnesses(path string) ([]byte, error) {
 		return nil, err
 	}
 
-	if !bytes.Contains(text, []byte(key)) { // at the end, so that errors name the lines of the file
+	if !bytes.Contains(text, []byte(key)) { // append, so that line numbers in errors match the file
 		text = fmt.Appendf(bytes.TrimRight(text, "\n"), "\nlog %s\n", key)
 	}
 
@@ -125,13 +126,13 @@ func (d *Cluster) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit takes the members' shared settings, and a certificate that they share, for a node that is added. The first member
-// that has a setting decides.
+// inherit copies the existing members' shared settings for a new node, and their TLS certificate if all use the same one. If the
+// members disagree on a setting, the first member's value wins.
 func (x *extras) inherit(env Env, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
 	for _, m := range members {
-		values, _ := env.SettingsIn(m.file) // it was just read
+		values, _ := env.SettingsIn(m.file) // cannot fail: the file was just read
 		fields := map[string]settingtag.Field{}
 		for _, field := range settingtag.Fields(m.config) {
 			fields[field.Name] = field
@@ -171,7 +172,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// take copies a member's file if it is in the member's directory. Any other path is one on each node's machine.
+// take inherits a member's file setting. A file in the member's directory is copied. Any other path is kept as it is, and is
+// expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return
@@ -183,7 +185,7 @@ func (x *extras) take(m member, name, path string) {
 	}
 }
 
-// of returns the further settings of a node, and the files that they name in its directory.
+// forNode returns a node's optional settings, and the files in its directory that they refer to.
 func (x extras) of(n Node, signs bool) (settings map[string]string, files map[string][]byte, err error) {
 	settings = map[string]string{}
 	files = map[string][]byte{}
@@ -204,11 +206,11 @@ func (x extras) of(n Node, signs bool) (settings map[string]string, files map[st
 		if copies["tls-key"], err = pemfile.Read(key); err != nil {
 			return nil, nil, err
 		}
-		delete(settings, "tls-cert") // those of the members
+		delete(settings, "tls-cert") // override any paths inherited from the members
 		delete(settings, "tls-key")
 	}
 
-	if !signs { // only a leader asks the witnesses
+	if !signs { // only a leader contacts the witnesses
 		delete(settings, "witnesses")
 		delete(copies, "witnesses")
 	}
@@ -222,7 +224,8 @@ func (x extras) of(n Node, signs bool) (settings map[string]string, files map[st
 	return settings, files, nil
 }
 
-// withSettings returns a node.yaml with these settings. One that it has already keeps its place and its comment.
+// withSettings returns the text of a node.yaml with the given settings. An existing setting is replaced in place, and keeps its
+// comment.
 func withSettings(text []byte, settings map[string]string) []byte {
 	var more []byte
 	for _, name := range slices.Sorted(maps.Keys(settings)) {

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// writeTree creates a directory with these files, named by their paths in it. Secret files get mode 0600, the
-// others what the umask allows. The tree is written beside dir and renamed when it is on disk. After a crash
-// it is complete or absent.
+// writeTree creates a directory from tree, which maps relative paths to file contents. Secret files get mode 0600, and the others
+// 0644 less the umask. The tree is written beside dir, and renamed once it is on disk, so after a crash it is either complete or
+// absent.
 func writeTree(dir string, tree map[string][]byte) (err error) {
 	parent := filepath.Dir(dir)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
@@ -55,8 +55,8 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 	return durable.Rename(tmp, dir)
 }
 
-// replaceFile writes a file, completely or not at all. If it replaces one, the new file gets that file's owner and group,
-// and stays readable by the group if that was so: root renews the files that a node's user reads.
+// replaceFile writes a file atomically. If it replaces a file, it preserves the owner, the group and group read permission,
+// because root may renew files that the node's user must read.
 func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
 	if err != nil {
@@ -76,7 +76,7 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	return durable.Rename(written, path)
 }
 
-// keepAccess lets the readers of the file old read path. Other users get no more than mode gives them.
+// keepAccess gives path the owner and group of the file old. It also copies old's permissions, limited to mode plus group read.
 func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	const groupRead = 0o040
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {

@@ -12,25 +12,25 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ClusterOptions describe a new registry. Errors name each option like its flag of dcann cluster init.
+// ClusterOptions describe a new registry. Errors refer to each option by its flag in dcann cluster init.
 type ClusterOptions struct {
 	NodeOptions
 
-	Dir  string // absolute
+	Dir  string // absolute path
 	Plan []Node // from ParsePlan
 
-	// PolicyFile has the signed first policy. Without it, a new accreditation key signs the default policy of Country, after
-	// ChangePolicy has edited that.
+	// PolicyFile is the path of the signed first policy. If it is empty, ChangePolicy edits the default policy for Country, and a
+	// new accreditation key signs the result.
 	PolicyFile   string
 	Country      string
 	ChangePolicy func(*registry.Policy) error
 
-	CheckpointKey string // the name of a key, as a keyring finds it; empty for a new key
+	CheckpointKey string // a key name for the keyring; empty to generate a key
 	LogHost       string
-	LogHostChosen bool // LogHost is not a default; a real country needs that
+	LogHostChosen bool // LogHost was set explicitly, as a non-test country requires
 }
 
-// NewCluster makes the keys and the settings of a new registry. It writes nothing.
+// NewCluster generates the keys and settings of a new registry. It writes nothing.
 func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
 	if err := logsigner.CheckHost(o.LogHost); err != nil {
 		return nil, errtag.Usage(err)
@@ -46,7 +46,7 @@ func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
 	}
 
 	isReal := !d.Country.UserAssigned()
-	if isReal && !o.LogHostChosen { // clients pin the log's name for good, so it must not be the default
+	if isReal && !o.LogHostChosen { // clients pin the log's origin permanently, so it must not be the default
 		return nil, errtag.Usagef("country %s needs --log-host, under which the registry signs its log: give a host name that you "+
 			"will keep, such as registry.example", d.Country)
 	}
@@ -62,7 +62,7 @@ func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
 	return d, nil
 }
 
-// planCluster returns a cluster of these nodes that has no keys yet. It warns of nodes that cannot reach each other.
+// planCluster returns a Cluster for the given nodes, without any keys yet. It warns if some nodes cannot reach each other.
 func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
 	warnOfLoopback(env, plan)
 
@@ -73,10 +73,11 @@ func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
 	return d
 }
 
-// ErrAutomaticFounding refuses a real country whose empty nodes would found a registry by themselves.
+// ErrAutomaticFounding is returned if manual-founding is false in a non-test country, where empty nodes must not bootstrap a
+// registry by themselves.
 var ErrAutomaticFounding = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
 
-// addProductionDefaults adds the settings that a real country needs, unless --set has given them.
+// addProductionDefaults adds the settings that a non-test country needs, unless --set already provides them.
 func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	settings := d.extras.settings
 	if settings["manual-founding"] == "false" {
@@ -86,7 +87,7 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	if _, set := settings["backup-recipients"]; set {
 		return nil
 	}
-	if signedElsewhere { // the registry may exist already, and a second key would be in no safe
+	if signedElsewhere { // the registry may already exist, and nobody would safeguard a second key
 		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}
@@ -94,9 +95,8 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	return err
 }
 
-// found creates the keys and the first policy of a new cluster directory. The policy is that of
-// policyFile if there is one. Otherwise change edits the default policy, and a new
-// accreditation key signs it.
+// found creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that is set.
+// Otherwise change edits the default policy, and a new accreditation key signs it.
 func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)
@@ -119,7 +119,7 @@ func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*
 	return err
 }
 
-// firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
+// firstCheckpointKey returns the contents of the named key file, or a new key as PEM if name is empty.
 func firstCheckpointKey(env Env, name string) ([]byte, error) {
 	if name == "" {
 		key, err := jws.GenerateKey(jws.Ed25519)
@@ -145,7 +145,7 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 	return key.Saved, nil
 }
 
-// readPolicy takes the first policy and the country from a file.
+// readPolicy loads the first policy from a file, and sets the country from it.
 func (d *Cluster) readPolicy(path string) (err error) {
 	if d.policy, err = input.Statement(path); err != nil {
 		return errtag.Usage(err)
@@ -158,7 +158,7 @@ func (d *Cluster) readPolicy(path string) (err error) {
 	return nil
 }
 
-// newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
+// newPolicy generates an accreditation key, calls change to edit the default policy, and signs the result.
 func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error) (err error) {
 	if d.Country, err = registry.ParseCountry(country); err != nil {
 		return errtag.Usage(fmt.Errorf("--country: %w", err))
@@ -184,7 +184,7 @@ func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error)
 	return err
 }
 
-// addBackupKey adds an age identity to d, and returns its public key.
+// addBackupKey generates an age identity, adds it to d's files, and returns its public key.
 func (d *Cluster) addBackupKey() (recipient string, err error) {
 	d.more[backupKey], recipient, err = backups.NewKey()
 	return recipient, err

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
-// members count.
+// listedVoters returns the members that the 'node' setting lists. If none of those has a directory, the list is outdated, and
+// listedVoters returns all members.
 func (d *Cluster) listedVoters() []member {
 	listed := slices.DeleteFunc(slices.Clone(d.members), func(m member) bool { return !d.IsFounder(m.Name) })
 	if len(listed) == 0 {
@@ -21,7 +21,7 @@ func (d *Cluster) listedVoters() []member {
 	return listed
 }
 
-// inheritedKeys returns the names of the settings with keys that the added nodes copy from the members.
+// inheritedKeys returns the names of the key settings that the new nodes copy from the existing members.
 func (d *Cluster) inheritedKeys(added []Node, options NodeOptions) (settings []string) {
 	if slices.ContainsFunc(added, d.signs) {
 		settings = append(settings, "checkpoint-key")
@@ -37,8 +37,8 @@ func (d *Cluster) inheritedKeys(added []Node, options NodeOptions) (settings []s
 	return settings
 }
 
-// checkInheritedKeys refuses voters that have different keys in these settings. Another member's key gets a warning, since the
-// list of voters may be outdated.
+// checkInheritedKeys returns an error if the voters have different keys in any of the given settings. A different key on an
+// unlisted member causes only a warning, since the list of voters may be outdated.
 func checkInheritedKeys(env Env, voters, members []member, settings []string) error {
 	for _, setting := range settings {
 		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(env, setting) != "" })
@@ -72,7 +72,7 @@ func (m member) publicKeys(env Env, setting string) string {
 		return string(key.Public.Multikey())
 	}
 
-	values, _ := env.SettingsIn(m.file) // it was just read
+	values, _ := env.SettingsIn(m.file) // cannot fail: the file was just read
 	recipients := strings.Fields(strings.ReplaceAll(values[setting], ",", " "))
 	slices.Sort(recipients)
 	return strings.Join(recipients, " ")

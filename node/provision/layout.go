@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// The files of a cluster directory, D, and of a node's directory in it, D/NAME.
+// File names in a cluster directory and in its node subdirectories.
 const (
 	authorityCertFile = "ca.pem"
 	authorityKeyFile  = "ca-key.pem"
@@ -27,17 +27,16 @@ const (
 // Node is a node whose files dcann cluster init writes.
 type Node struct {
 	Name    string
-	Address string // host:port for the other nodes
-	Listen  string // where it listens for them; empty: at Address
+	Address string // host:port at which the other nodes reach it
+	Listen  string // listen address for the other nodes; empty means Address
 	HTTP    string // host:port of the public listener
 	Replica bool
 }
 
-// nodeName matches the allowed names of nodes. A name is a directory here, and a DNS name in the node's
-// certificate.
+// nodeName matches valid node names. A name is used as a directory name, and as a DNS name in the node's certificate.
 var nodeName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-// ParsePlan reads voters and read replicas, each as NAME=ADDRESS,HTTP, and checks that they do not collide.
+// ParsePlan parses voters and read replicas, each given as NAME=ADDRESS,HTTP, and checks that no names or addresses collide.
 func ParsePlan(nodes, replicas []string) ([]Node, error) {
 	var plan []Node
 	for i, text := range append(nodes[:len(nodes):len(nodes)], replicas...) {
@@ -61,7 +60,7 @@ func founders(plan []Node) []peerrpc.Peer {
 	return list
 }
 
-// parseNode reads NAME=ADDRESS,HTTP.
+// parseNode parses NAME=ADDRESS,HTTP.
 func parseNode(text string, replica bool) (Node, error) {
 	name, addresses, _ := strings.Cut(text, "=")
 	address, http, ok := strings.Cut(addresses, ",")
@@ -86,7 +85,7 @@ func parseNode(text string, replica bool) (Node, error) {
 
 	n := Node{Name: name, Address: address, HTTP: http, Replica: replica}
 
-	// On the machine itself, its name may lead to loopback or to a router's address.
+	// Listen on all interfaces, because on the machine itself the host name may resolve to loopback or to a router's address.
 	host, peerPort, _ := net.SplitHostPort(address)
 	if net.ParseIP(host) == nil && !isLoopback(address) {
 		n.Listen = ":" + peerPort
@@ -94,13 +93,13 @@ func parseNode(text string, replica bool) (Node, error) {
 	return n, nil
 }
 
-// isLoopback reports whether a HOST:PORT means the machine itself, on every machine.
+// isLoopback reports whether the host in HOST:PORT is localhost or a loopback IP address.
 func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	return host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsLoopback()
 }
 
-// warnOfLoopback warns of a plan in which only some nodes have a loopback address. That works only on one machine.
+// warnOfLoopback warns if only some nodes in the plan have a loopback address. Such a plan works only on a single machine.
 func warnOfLoopback(env Env, plan []Node) {
 	local := slices.IndexFunc(plan, func(n Node) bool { return isLoopback(n.Address) })
 	remote := slices.IndexFunc(plan, func(n Node) bool { return !isLoopback(n.Address) })
@@ -110,8 +109,8 @@ func warnOfLoopback(env Env, plan []Node) {
 	}
 }
 
-// checkPlan refuses a plan in which a name or an address occurs twice. The check of one node's configuration
-// cannot notice that two nodes share them.
+// checkPlan rejects a plan in which a name or an address occurs twice. Validating each node's configuration on its own would not
+// detect that.
 func checkPlan(nodes []Node) error {
 	names := map[string]bool{}
 	addresses := map[string]string{}
@@ -125,19 +124,19 @@ func checkPlan(nodes []Node) error {
 			if strings.HasSuffix(address, ":0") {
 				continue // any free port
 			}
-			place := n.place(address)
-			if other, ok := addresses[place]; ok {
+			key := n.place(address)
+			if other, ok := addresses[key]; ok {
 				return errtag.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
 					address, other, n.Name)
 			}
-			addresses[place] = n.Name
+			addresses[key] = n.Name
 		}
 	}
 	return nil
 }
 
-// place returns a text that is the same for addresses that collide. Each machine has a 0.0.0.0 and a loopback address
-// of its own, and the address for the other nodes tells the machine.
+// collisionKey returns a key that is equal for addresses that collide. Wildcard and loopback addresses are local to a machine, so
+// their key includes the host of the node's peer address.
 func (n Node) place(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)

@@ -25,8 +25,8 @@ type member struct {
 	config node.Config
 }
 
-// Open reads a cluster directory, and the nodes in it. dir must be absolute. Open takes the country and the founders from the
-// first node's file, and does not check that the other files say the same.
+// Open reads a cluster directory and the nodes in it. dir must be absolute. Open reads the country and the founding members from
+// the first node's file, and does not check that the other files agree.
 func Open(env Env, dir string) (*Cluster, error) {
 	d := newCluster(env, dir)
 	var err error
@@ -75,8 +75,8 @@ func Open(env Env, dir string) (*Cluster, error) {
 	return d, nil
 }
 
-// agree refuses members whose files differ in the country, the founding members or the first policy. A new
-// node must be told these. It also reads the policy.
+// checkMembersAgree returns an error if the members' files differ in the country, the founding members or the first policy, all
+// of which a new node inherits. It also loads the policy into d.
 func (d *Cluster) agree() error {
 	first := d.members[0]
 	policy := ""
@@ -92,7 +92,7 @@ func (d *Cluster) agree() error {
 		}
 
 		if m.config.Policy == "" {
-			continue // it has begun, and needs no first policy
+			continue // the node is already bootstrapped, and needs no first policy
 		}
 		text, err := input.Statement(m.config.Policy)
 		text = append(text, '\n')
@@ -116,7 +116,7 @@ func (d *Cluster) agree() error {
 	return nil
 }
 
-// takeCheckpointKey reads the checkpoint key and the log's host of the first member that has them.
+// takeCheckpointKey loads the checkpoint key and log host from the first member that has a checkpoint key.
 func (d *Cluster) takeCheckpointKey(members []member) error {
 	i := slices.IndexFunc(members, func(m member) bool { return m.config.CheckpointKey != "" })
 	if i < 0 {
@@ -131,7 +131,7 @@ func (d *Cluster) takeCheckpointKey(members []member) error {
 	return nil
 }
 
-// nodeFilesIn returns the settings file of each node in a directory of dcann cluster init.
+// nodeFilesIn returns the path of each node's settings file in a cluster directory.
 func nodeFilesIn(dir string) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
 	if err != nil || len(paths) == 0 {

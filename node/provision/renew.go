@@ -11,18 +11,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Renewal is the result of a change to the certificates in a directory that Open has read.
+// Renewal is the result of changing a cluster directory's certificates or CAs.
 type Renewal struct {
-	Files   map[string][]string // the paths of the files that each node's machine needs, by the node's name
-	Expires time.Time           // of the newest certificate in them
+	Files   map[string][]string // paths of the files to copy to each node, keyed by node name
+	Expires time.Time           // expiry of the newest certificate in Files
 }
 
 func newAuthority(country registry.Country, now time.Time) (*peer.Authority, error) {
 	return peer.NewAuthority("dcann registry of country "+string(country), now)
 }
 
-// Renew makes new certificates for the nodes in names, or for all nodes if names is empty. They expire after
-// validity, but not later than the certificate of the authority.
+// Renew issues new certificates for the nodes in names, or for all nodes if names is empty. They expire after validity, but not
+// later than the CA certificate.
 func (d *Cluster) Renew(names []string, validity time.Duration) (Renewal, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(d.members, func(n member) bool { return n.Name == name }) {
@@ -57,7 +57,7 @@ func (d *Cluster) Renew(names []string, validity time.Duration) (Renewal, error)
 	return d.renewal(renewed, until, nodeCertFile, nodeKeyFile), nil
 }
 
-// renewal returns the Renewal in which these members get the files with these names.
+// renewal returns a Renewal that lists the named files for each of the given nodes.
 func (d *Cluster) renewal(nodes []member, expires time.Time, names ...string) Renewal {
 	files := map[string][]string{}
 	for _, m := range nodes {
@@ -68,8 +68,8 @@ func (d *Cluster) renewal(nodes []member, expires time.Time, names ...string) Re
 	return Renewal{Files: files, Expires: expires}
 }
 
-// AddAuthority makes a new authority, which issues all later certificates. It writes the certificates before
-// the key: if it is interrupted, the key still belongs to one of the certificates.
+// AddAuthority creates a new CA, which issues all later certificates. It writes the CA certificates before the key, so that after
+// an interruption the key still matches one of them.
 func (d *Cluster) AddAuthority() (Renewal, error) {
 	next, err := newAuthority(d.Country, d.env.Now())
 	if err != nil {
@@ -92,8 +92,8 @@ func (d *Cluster) AddAuthority() (Renewal, error) {
 	return d.renewal(d.members, next.Expires(), nodeCAFile), nil
 }
 
-// DropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
-// older one, because the other nodes would reject that node.
+// DropOldAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA, because the
+// other nodes would reject that node.
 func (d *Cluster) DropAuthorities() (Renewal, error) {
 	for _, n := range d.members {
 		path := d.path(n.Name, nodeCertFile)
@@ -122,7 +122,7 @@ func (d *Cluster) DropAuthorities() (Renewal, error) {
 	return d.renewal(d.members, d.authority.Expires(), nodeCAFile), nil
 }
 
-// trust writes the certificates of the authorities that all nodes trust.
+// trust writes certs as the trusted CA bundle of the cluster directory and of every node.
 func (d *Cluster) trust(certs []byte) error {
 	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
 		return err

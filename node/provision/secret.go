@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// SecretFiles returns the files of all nodes in a cluster directory for one Kubernetes Secret, by the names that they have in a
-// pod. dir must be absolute.
+// SecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their file
+// names in a pod. dir must be absolute.
 func SecretFiles(env Env, dir string) (map[string][]byte, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
@@ -26,13 +26,13 @@ func SecretFiles(env Env, dir string) (map[string][]byte, error) {
 	return s.data, nil
 }
 
-// secret has the content and the path of each file, by the name that the file has in a pod.
+// secret holds each file's contents and source path, keyed by its file name in a pod.
 type secret struct {
 	data    map[string][]byte
 	sources map[string]string
 }
 
-// addNode adds a node's settings file, and the files that it names.
+// addNode adds a node's settings file, and the files that it refers to.
 func (s secret) addNode(env Env, settings string) error {
 	c, err := env.ReadConfig(settings)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// WithVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
-// cluster is the leader's view, or empty if the voters come from elsewhere.
+// SettingsWithVoters returns the text of a node's settings file with its voter list replaced, validated as by dcann serve. It
+// writes nothing. cluster is the leader's view, or empty if the voters did not come from the leader.
 func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {
@@ -33,7 +33,7 @@ func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overvi
 		return nil, false, nil
 	}
 
-	// A node that leaves the list may have had its own address only there.
+	// If the node is dropped from the list, write node-address, because the list may have been the only record of its address.
 	var lines []string
 	listed := addressIn(voters, before.Name) != ""
 	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
@@ -76,8 +76,9 @@ func addressIn(nodes []peerrpc.Peer, name string) string {
 	return ""
 }
 
-// checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
-// moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
+// checkListed refuses to overwrite a voter list that may be newer than the leader's view of the members. That happens in two
+// cases: the leader keeps a moved voter's old address until it restarts, and a voter that returns with an empty disk is a
+// nonvoter at first.
 func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	for _, member := range members {
 		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })
@@ -97,8 +98,8 @@ func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	return nil
 }
 
-// ReplaceSettings replaces a file, or the target of a link, whole or not at all. It keeps the mode, the owner and the group,
-// because root edits a file that the node's user must read.
+// ReplaceSettings atomically replaces a file, or the target of a symlink. It keeps the mode, the owner and the group, because
+// root edits a file that the node's user must read.
 func ReplaceSettings(path string, text []byte) error {
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -119,12 +120,12 @@ func ReplaceSettings(path string, text []byte) error {
 	}
 
 	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
-		return outfile.Verdict{Existing: outfile.Replace}, fileowner.Copy(written, old) // fails unless the draft has the owner
+		return outfile.Verdict{Existing: outfile.Replace}, fileowner.Copy(written, old) // abort if the owner cannot be preserved
 	})
 	return err
 }
 
-// PeerTexts returns each node as NAME=HOST:PORT, sorted.
+// FormatPeers formats each node as NAME=HOST:PORT, and sorts the results.
 func PeerTexts(nodes []peerrpc.Peer) (texts []string) {
 	for _, p := range nodes {
 		texts = append(texts, p.Name+"="+p.Address)
@@ -133,5 +134,5 @@ func PeerTexts(nodes []peerrpc.Peer) (texts []string) {
 	return texts
 }
 
-// PeerList is PeerTexts as one text, with commas.
+// PeerList returns the results of FormatPeers, joined with commas.
 func PeerList(nodes []peerrpc.Peer) string { return strings.Join(PeerTexts(nodes), ",") }

@@ -9,7 +9,7 @@ import (
 
 // update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
 func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
-	// listed is what the node's file says, and member is what the leader reports.
+	// listed is the voter list in the node's file, and member is what the leader reports.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {
 		member  wire.NodeStatus
@@ -20,7 +20,7 @@ func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
 		"now a replica": {wire.NodeStatus{Name: "n1", Address: "new:7500", Replica: true}, false},
 		// The leader keeps a moved voter's old address until it restarts.
 		"moved": {wire.NodeStatus{Name: "n1", Address: "old:7500", Voter: true}, true},
-		// A voter that comes back with an empty disk has no vote at first.
+		// A voter that returns with an empty disk is a nonvoter at first.
 		"rejoining": {wire.NodeStatus{Name: "n1", Address: "new:7500"}, true},
 	} {
 		if err := checkListed(listed, []wire.NodeStatus{tt.member}); (err != nil) != tt.refused {

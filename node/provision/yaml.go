@@ -12,10 +12,10 @@ import (
 // path returns the absolute path of a node's file.
 func (d *Cluster) path(name, file string) string { return filepath.Join(d.Dir, name, file) }
 
-// signs reports whether a node gets the checkpoint key. A replica never leads, so it needs none.
+// signs reports whether a node gets the checkpoint key. A replica never leads, so it does not need the key.
 func (d *Cluster) signs(n Node) bool { return d.logHost != "" && !n.Replica }
 
-// isTrial reports whether a node is for trying things out: its country is a test country, and no other machine reaches it.
+// isTrial reports whether a node is for local trials: it belongs to a test country, and has only loopback addresses.
 func (d *Cluster) isTrial(n Node) bool {
 	for _, address := range []string{n.Address, n.HTTP} {
 		host, _, _ := net.SplitHostPort(address)
@@ -26,9 +26,9 @@ func (d *Cluster) isTrial(n Node) bool {
 	return d.Country.UserAssigned()
 }
 
-// nodeYAML is the template of a node's configuration. An operator with a certificate authority of their own
-// writes the same by hand. Strings are quoted, because YAML 1.1 reads an unquoted no, Norway's country code,
-// as false. The output of Go's %q is also a valid YAML string.
+// nodeYAML is the template of a node's settings file. Operators who use their own CA write the same file by hand. Strings are
+// quoted, because YAML 1.1 reads an unquoted no, Norway's country code, as false. The output of Go's %q is also a valid YAML
+// string.
 var nodeYAML = template.Must(template.New(nodeFile).Parse(`# Node {{.Node.Name}} of the registry of country {{.Country}}. Start it, every time, with
 #   dcann serve --config {{.File}}
 # Every flag of dcann serve can stand here under its name. Relative paths are from the directory of this file,

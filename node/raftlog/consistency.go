@@ -9,13 +9,11 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// CheckFits is the startup check that the Raft log and the state, the database to which entries are applied, belong
-// together. durable and term are the index and the term of the last entry whose effects the state holds
-// on disk. CheckFits returns an error if
+// CheckMatchesState is the startup check that the Raft log and the state database belong together. durable and term are the index
+// and the term of the last entry whose effects the state holds on disk. It returns an error if
 //
 //   - the log begins after durable+1: the entries in between are lost;
-//   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote
-//     with it;
+//   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote with it;
 //   - the log's entry at durable has a different term: log and state come from different histories;
 //   - an entry after durable, which Raft must replay, is missing or corrupt.
 func (l *Log) CheckFits(durable, term uint64) error {
@@ -57,13 +55,12 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	return nil
 }
 
-// FitTo aligns the log with an installed snapshot, whose last entry has the given index and term. It must run before
+// AlignWithSnapshot aligns the log with an installed snapshot, whose last entry has the given index and term. It must run before
 // Raft uses the log.
 //
-// All entries in a snapshot are committed, so FitTo deletes the log up to index. Later entries stay if they belong to the
-// same history. If the log's entry at index has a different term, that entry and all later ones conflict with what was
-// committed, and are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject
-// them forever.
+// All entries in a snapshot are committed, so the log is deleted up to index. Later entries stay if they belong to the same
+// history. If the log's entry at index has a different term, that entry and all later ones conflict with what was committed, and
+// are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject them forever.
 func (l *Log) FitTo(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -94,8 +91,8 @@ func (l *Log) FitTo(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the entries from index from to last, in batches from the end. The entry at from is the evidence
-// of the conflict. It is deleted last, so that after a crash the next start finds it and deletes the rest.
+// deleteTail deletes the entries in the range from..last, in batches from the end. The first of them is the evidence of the
+// conflict, and is deleted last, so that after a crash the next start finds it and deletes the rest.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

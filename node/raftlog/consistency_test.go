@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logAfterInstall returns the log of a node that has just installed a snapshot of the given term. logs are the entries
-// that it still holds from before.
+// logAfterInstall returns the log of a node that has just installed a snapshot of the given term. logs are the entries left from
+// before the snapshot.
 func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	t.Helper()
 	l := openLog(t, filepath.Join(t.TempDir(), FileName))
@@ -21,8 +21,8 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	return l
 }
 
-// FitTo trims the log to match an installed snapshot, and skips a gap in one step. Here the log has the entries 1 to
-// 10, and five more after the snapshot at index 1,000,000. Deleting the gap piece by piece would delay the start.
+// AlignWithSnapshot skips a gap in the indexes in one step. Here the log has the entries 1 to 10, and five more after the
+// snapshot at index 1,000,000. Deleting the gap in batches would delay startup.
 func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
@@ -55,8 +55,8 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 	return f.File.DeleteRange(first, last)
 }
 
-// FitTo can be interrupted at any point while it deletes entries that contradict an installed snapshot. If it deleted
-// them from the first one on, a crash would leave a gap between the state and the log, and the node would not start.
+// AlignWithSnapshot can be interrupted at any point while it deletes entries that conflict with an installed snapshot. If it
+// deleted them oldest first, a crash would leave a gap between the state and the log, and the node would not start.
 func TestFitToSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000
@@ -80,8 +80,8 @@ func TestFitToSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// fitToAndCrash adjusts the log to an installed state, and crashes after its first write. It returns
-// true if no write was left to do.
+// alignAndCrash calls AlignWithSnapshot, and simulates a crash after its first deletion. It returns true if there was nothing
+// left to delete.
 func (l *Log) fitToAndCrash(t *testing.T, index, term uint64) (done bool) {
 	t.Helper()
 	file := &crashingFile{File: l.file}
@@ -93,7 +93,7 @@ func (l *Log) fitToAndCrash(t *testing.T, index, term uint64) (done bool) {
 	return !file.dead
 }
 
-// crashingFile is closed by its first deletion, as if the process had ended right after it.
+// crashingFile closes itself after its first deletion, to simulate a crash.
 type crashingFile struct {
 	File
 	dead bool

@@ -10,8 +10,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// Node is what Guarded needs to know about the node that owns the Raft log. The node's "state" is the database to which it
-// applies committed entries.
+// Node is the interface through which Guarded queries the node that owns the Raft log.
 type Node interface {
 	// DurableIndex returns the index up to which the state is on disk, and so survives a crash without the log.
 	DurableIndex() (uint64, error)
@@ -19,8 +18,8 @@ type Node interface {
 	// Committed returns the highest index that the node knows to be committed.
 	Committed() uint64
 
-	// HeldByState returns the index up to which Raft needs no log entries, because the state or a received snapshot
-	// includes them. running is false until Raft has started.
+	// HeldByState returns the index up to which Raft needs no log entries, because the state or a received snapshot includes
+	// them. running is false until Raft has started.
 	HeldByState() (index uint64, running bool)
 }
 
@@ -31,11 +30,11 @@ type Guarded struct {
 	*Log
 	node Node
 
-	lastStoreFailed    bool // the last StoreLogs failed, so the next one must first delete what it may have written
+	lastStoreFailed    bool // the next StoreLogs must first delete what the failed one left
 	awaitsReplacements bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
-// Guard returns the log store to give to Raft.
+// Guard wraps l in the raft.LogStore that Raft must use.
 func (l *Log) Guard(node Node) *Guarded { return &Guarded{Log: l, node: node} }
 
 // GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and does not return: Raft would
@@ -46,8 +45,8 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 		return nil
 	}
 
-	// Installing a snapshot beyond the end of the log leaves a gap in the indexes. An entry that is missing from such a gap,
-	// or is outside the log, is no corruption. Raft then sends a snapshot to the follower that needs the entry.
+	// Installing a snapshot beyond the end of the log leaves a gap in the indexes. A missing entry in such a gap, or outside the
+	// log, is not corruption. Raft then sends a snapshot to the follower that needs the entry.
 	held, running := g.node.HeldByState()
 	outsideLog := err == raft.ErrLogNotFound // not errors.Is: the error for a gap wraps ErrLogNotFound
 	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
@@ -58,7 +57,7 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // err is both what later writes return and why the node stops
+	g.stopNode(err, err) // err fails later writes, and is also the reason for stopping
 	runtime.Goexit()
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Histogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket counts only in Count
+// Histogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket is included only in Count
 // and Sum.
 type Histogram struct {
 	Count  uint64

@@ -32,7 +32,7 @@ type File interface {
 	raft.StableStore
 	io.Closer
 
-	// Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
+	// Bounds returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
 	Bounds() (first, last uint64, err error)
 
 	// CopyValues copies all stable-store values to another file.
@@ -49,11 +49,11 @@ type Log struct {
 
 	size              sizeEstimate
 	times             prometheus.Histogram  // durations of StoreLogs
-	writingSince      atomic.Int64          // start of Raft's current write, in ns since openedAt; 0: none
-	exclusiveSince    atomic.Int64          // start of the current call of Exclusively, in ns since openedAt; 0: none
+	writingSince      atomic.Int64          // start of Raft's current write, in ns since openedAt; 0 if idle
+	exclusiveSince    atomic.Int64          // start of the current Exclusively call, in ns since openedAt; 0 if none
 	lowestOverwritten atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
-	full              atomic.Bool           // the last write found the disk full
-	openedAt          time.Time             // when the log was opened
+	full              atomic.Bool           // the last write failed because the disk was full
+	openedAt          time.Time             // base time for writingSince and exclusiveSince
 	broken            atomic.Pointer[error] // the error that every write returns; nil while writes work
 
 	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
@@ -93,10 +93,9 @@ func (l *Log) measure() error {
 	return nil
 }
 
-// Path returns the path of the file.
 func (l *Log) Path() string { return l.path }
 
-// Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
+// Bounds returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
 func (l *Log) Bounds() (first, last uint64, err error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -122,8 +121,8 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 	return l.file.GetLog(index, into)
 }
 
-// Scan reads all entries in order to find corruption. bad is the index of the last corrupt entry, or 0 if there is none.
-// Entries that are deleted during the scan are skipped.
+// Scan reads every entry to detect corruption. bad is the index of the last corrupt entry, or 0 if there is none. Entries that
+// are deleted during the scan are skipped.
 func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -168,7 +167,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// write calls do, unless the log is broken. It records whether do found the disk full.
+// write calls do, unless writes have been disabled. It records whether do failed because the disk is full.
 func (l *Log) write(do func() error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -233,7 +232,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return l.file.GetUint64(key)
 }
 
-// Refuse makes every later write fail with err. Only the first call has an effect.
+// FailWrites makes every later write fail with err. Only the first call has an effect.
 func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
 
 // stopNode makes every later write fail with writeErr, and stops the node for the given reason.
@@ -242,14 +241,13 @@ func (l *Log) stopNode(writeErr, reason error) {
 	l.fail(reason)
 }
 
-// Close closes the file.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.file.Close()
 }
 
-// Exclusively runs do while all other reads and writes of the log are blocked. That time counts toward Stalled.
+// Exclusively runs do while all other reads and writes of the log are blocked. StallDuration includes that time.
 func (l *Log) Exclusively(do func() error) error {
 	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
@@ -257,14 +255,14 @@ func (l *Log) Exclusively(do func() error) error {
 	return do()
 }
 
-// startTiming stores the current time in since, which Stalled reads. The returned function clears since. Callers start
+// startTiming stores the current time in since, which StallDuration reads. The returned function clears since. Callers start
 // timing before they take the lock, because Raft waits for the lock too.
 func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
 	return func() { since.Store(0) }
 }
 
-// Stalled returns how long Raft has been waiting for the log, or 0 if it is not waiting.
+// StallDuration returns how long Raft has been waiting for the log, or 0 if it is not waiting.
 func (l *Log) Stalled() (longest time.Duration) {
 	for _, since := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
 		if began := since.Load(); began != 0 {
@@ -274,7 +272,7 @@ func (l *Log) Stalled() (longest time.Duration) {
 	return longest
 }
 
-// Full reports whether the last write found the disk full.
+// IsDiskFull reports whether the last write failed because the disk was full.
 func (l *Log) Full() bool { return l.full.Load() }
 
 // Bytes returns the approximate size of the entries.
@@ -293,10 +291,10 @@ func (l *Log) FreeBytes() int64 {
 	return 0
 }
 
-// Trailing returns how many of the last entries fit into limit bytes. The result is at least 1.
+// TrailingEntries returns how many of the newest entries fit into limit bytes. The result is at least 1.
 func (l *Log) Trailing(limit int64) uint64 { return l.size.trailing(limit) }
 
-// Writes returns the latencies of appends, fsync included.
+// WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) Writes() Histogram { return readHistogram(l.times) }
 
 // isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. A full disk

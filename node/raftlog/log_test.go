@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// fakeNode gives the guarded log the indexes of its node.
+// fakeNode is a Node with fixed indexes.
 type fakeNode struct{ durable, committed uint64 }
 
 func (n fakeNode) DurableIndex() (uint64, error) { return n.durable, nil }
 func (n fakeNode) Committed() uint64             { return n.committed }
 func (n fakeNode) HeldByState() (uint64, bool)   { return n.committed, true }
 
-// openLog opens the log at path. The test fails when the log ends its node.
+// openLog opens the log at path. The test fails if the log reports a fatal error.
 func openLog(t *testing.T, path string) *Log {
 	t.Helper()
 	open := func(path string) (File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
@@ -34,7 +34,7 @@ func openLog(t *testing.T, path string) *Log {
 	return l
 }
 
-// newLog makes a log in which entries 1 to last are stored, of a node whose state is durable up to durable.
+// newLog returns a log with the entries 1 to last, for a node whose state is on disk up to the index durable.
 func newLog(t *testing.T, last, durable uint64) *Guarded {
 	t.Helper()
 	g := openLog(t, filepath.Join(t.TempDir(), FileName)).Guard(fakeNode{durable: durable})
@@ -59,7 +59,7 @@ func entries(from, to, term uint64) (logs []*raft.Log) {
 	return logs
 }
 
-// errFull is the error of a write for which there is no space.
+// errFull is the error of a write to a full disk.
 var errFull = &os.PathError{Op: "write", Path: FileName, Err: syscall.ENOSPC}
 
 // lyingFile reports its first write as failed, although it was written.
@@ -89,8 +89,8 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 	return first, last
 }
 
-// The guard lets Raft delete old entries only as far as the state is durable. Deleting a tail with applied entries stops the
-// node. The unguarded cases show the damage that this prevents.
+// Guarded lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied entries
+// stops the node. The unguarded cases show the damage that this prevents.
 func TestDeleteRange(t *testing.T) {
 	t.Parallel()
 	const (
@@ -154,8 +154,8 @@ func TestDeleteRange(t *testing.T) {
 	}
 }
 
-// A commit that failed may have reached the disk after all. Raft gives its indexes to other entries. What is
-// left of the failed commit must not follow these entries as a tail of an older term.
+// A failed write may still have reached the disk, and Raft reuses its indexes for other entries. The leftover entries must not
+// follow the new ones as a tail from an older term.
 func TestTailOfAFailedWriteIsCut(t *testing.T) {
 	t.Parallel()
 	for _, guarded := range []bool{true, false} {
@@ -180,7 +180,7 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 	}
 }
 
-// Only a write or resize that finds no space counts as a full disk. A failed sync does not, because data may have been lost.
+// Only a write or resize that runs out of space is treated as a full disk. A failed sync is not, because data may have been lost.
 func TestIsFull(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -193,7 +193,7 @@ func TestIsFull(t *testing.T) {
 		{errors.New("file resize error: no space left on device"), true},
 		{&os.PathError{Op: "write", Err: syscall.EIO}, false},
 		{&os.PathError{Op: "sync", Err: syscall.ENOSPC}, false},
-		{syscall.ENOSPC, false}, // from Bolt's fdatasync: nobody knows what was lost
+		{syscall.ENOSPC, false}, // a bare errno comes from Bolt's fdatasync, so data may be lost
 	} {
 		if got := isFull(tt.err); got != tt.want {
 			t.Errorf("isFull(%v) = %v, want %v", tt.err, got, tt.want)
@@ -207,7 +207,7 @@ func TestPermanentWriteErrorStopsLog(t *testing.T) {
 	var fatalErr error
 	s := newLog(t, 3, 3)
 	s.fail = func(err error) { fatalErr = err }
-	if err := s.file.Close(); err != nil { // stands for any error of Bolt but a full disk
+	if err := s.file.Close(); err != nil { // simulates any Bolt error other than a full disk
 		t.Fatal(err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); !errors.Is(err, berrors.ErrDatabaseNotOpen) || fatalErr == nil {
@@ -286,8 +286,8 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 	}
 }
 
-// When the directory cannot be synced, a crash may leave the old file or the new one at path. So nothing may
-// be acknowledged that only one of them holds.
+// If the directory cannot be synced, a crash may leave either the old or the new file in place. So the log must not acknowledge
+// any write that only one of them holds.
 func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)
@@ -312,13 +312,12 @@ func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	}
 }
 
-// A rename that fails leaves the log as it was. The new file is removed, since the next rewrite would take it
-// up.
+// A failed rename leaves the log unchanged. The new file is removed, or the next rewrite would reuse it.
 func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)
 	path := s.path
-	s.path = filepath.Join(filepath.Dir(path), "taken") // a rename cannot replace a directory with files
+	s.path = filepath.Join(filepath.Dir(path), "taken") // renaming onto a non-empty directory fails
 	if err := os.MkdirAll(filepath.Join(s.path, "in"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -339,8 +338,8 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	}
 }
 
-// Raft panics when it cannot read a committed entry. So the goroutine that reads a damaged entry ends before
-// Raft sees the entry.
+// Raft panics when it cannot read a committed entry. So GetLog ends the calling goroutine instead of returning the error for a
+// corrupt entry.
 func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	t.Parallel()
 	l := newLog(t, 5, 0)
@@ -354,7 +353,7 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	}
 
 	// Entry 3 becomes undecodable, and entry 2 disappears.
-	err = db.Update(func(tx *bbolt.Tx) error { // as a disk fault does
+	err = db.Update(func(tx *bbolt.Tx) error { // simulate disk corruption
 		logs := tx.Bucket([]byte("logs"))
 		return errors.Join(logs.Put(bigEndian(3), []byte{0x80}), logs.Delete(bigEndian(2)))
 	})

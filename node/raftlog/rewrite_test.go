@@ -27,8 +27,7 @@ func termsOf(t *testing.T, s raft.LogStore) map[uint64]uint64 {
 	return terms
 }
 
-// mustHaveTerms requires that the log has entries of these terms, and that the next start finds the same in its
-// file. It closes the log.
+// mustHaveTerms checks that the log's entries have the given terms, both now and after reopening the file. It closes the log.
 func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	t.Helper()
 	if got := termsOf(t, l); fmt.Sprint(got) != fmt.Sprint(want) {
@@ -191,14 +190,14 @@ func TestRewriteCopiesUnderReadLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	s.mu.RLock() // as a reader does
+	s.mu.RLock() // simulate a concurrent reader
 	defer s.mu.RUnlock()
 	if _, left, err := s.copySome(db); err != nil || left != 0 {
 		t.Errorf("copySome: %d entries are left, %v, want 0", left, err)
 	}
 }
 
-// The time for which a write waits for the log is measured, whatever holds the log.
+// StallDuration includes the time that a write waits for the log's lock.
 func TestStalledIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*Guarded) error{
@@ -209,7 +208,7 @@ func TestStalledIncludesWaitForLock(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newLog(t, 3, 0)
-			s.mu.Lock() // as if another writer held it
+			s.mu.Lock() // simulate another writer
 			release := sync.OnceFunc(s.mu.Unlock)
 			t.Cleanup(release)
 

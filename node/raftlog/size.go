@@ -2,12 +2,12 @@ package raftlog
 
 import "sync"
 
-// sizeEstimate tracks the approximate size of the Raft log's entries, so that the log can be truncated to a size in bytes.
-// It keeps a running total of the bytes appended, and samples that total now and then. The entries after a sample
-// then take the current total minus the sample's total.
+// sizeEstimate tracks the approximate size of the Raft log's entries, so that the log can be truncated to a size in bytes. It
+// keeps a running total of the bytes appended, and samples that total periodically. The size of the entries after a sample is the
+// current total minus the sample's total.
 //
-// An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
-// file's size evenly.
+// Entries that this process writes are sized with boltCost. The entries found at startup are assumed to share the file's size
+// evenly.
 type sizeEstimate struct {
 	mu      sync.Mutex
 	samples []sample // in ascending order; the first sample is just before the log's first entry
@@ -15,14 +15,14 @@ type sizeEstimate struct {
 	total   int64    // running total of bytes up to last; deletions do not reduce it
 }
 
-// sample is a sample of the running total: its value, in bytes, at the time when the entry at index was the last one.
+// sample records the running total, in bytes, just after the entry at index was appended.
 type sample struct {
 	index uint64
 	bytes int64
 }
 
-// sampleEvery is the distance between two samples, in bytes. The log is truncated only at samples, so it may keep up to this
-// much less than the limit.
+// sampleEvery is the distance between two samples, in bytes. The log is truncated only at samples, so it may end up this much
+// below its size limit.
 const sampleEvery = 256 << 10
 
 // start resets the estimate for a log that holds the entries first..last in a file of size bytes.

@@ -37,7 +37,7 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 	}
 }
 
-// At the start, only the range of indexes (1001 to 2000) and the size (10 MiB) are known. All entries count as equally
+// At startup, only the index range (1001 to 2000) and the file size (10 MiB) are known. All entries are assumed to be equally
 // large.
 func TestSizeFoundAtStart(t *testing.T) {
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 	}
 }
 
-// usedBytes returns how much of the file the log's tree takes. It closes the log.
+// usedBytes returns how many bytes Bolt has allocated for the log's entries. It closes the log.
 func usedBytes(t *testing.T, l *Log) int64 {
 	t.Helper()
 	if err := l.Close(); err != nil {

@@ -20,10 +20,10 @@ type stable struct {
 	quit <-chan struct{} // closed when the node closes
 }
 
-// Stable returns the store of Raft's term and vote. quit is closed when the node closes.
+// StableStore returns the store for Raft's term and vote. quit must be closed when the node closes.
 func (l *Log) Stable(quit <-chan struct{}) raft.StableStore { return stable{l, quit} }
 
-// retryFull is the interval between retries of a write that found the disk full.
+// retryFull is the interval between retries of a write that failed because the disk was full.
 const retryFull = 200 * time.Millisecond
 
 // Set implements raft.StableStore. It skips a write that would change nothing. Raft saves its unchanged term at startup,

@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// chronicle writes a history with passports and checkpoints. Its entries are a second apart.
+// chronicle builds a registry history with passports and checkpoints. Its entries are a second apart.
 type chronicle struct {
 	*history
 	t             *testing.T
 	country       registry.Country
 	store         *state.Store
 	term          uint64
-	results       []state.Result // of the last entry
+	results       []state.Result // results of the last entry
 	now           registry.Millis
 	accreditation jws.PrivateKey
 	logKey        jws.PrivateKey
@@ -100,7 +100,7 @@ func (c *chronicle) policy(signer jws.Signer, change func(*registry.Policy)) sta
 	return state.Command{Type: state.PolicyCommand, Bytes: []byte(signed.Compact())}
 }
 
-// operation creates a passport if p is nil, and otherwise rotates its key.
+// operation returns a command that creates a passport if p is nil, and otherwise rotates p's key.
 func (c *chronicle) operation(p *passport) state.Command {
 	next := testkit.Key()
 	content := registry.Content{Act: registry.Create, Country: c.country, Iat: c.now.Unix(),
@@ -119,7 +119,7 @@ func (c *chronicle) operation(p *passport) state.Command {
 	return state.Command{Type: state.OperationCommand, Bytes: op.Bytes()}
 }
 
-// zone returns a command that only a checkpoint can prove.
+// zone returns a root zone command, which only a checkpoint can prove.
 func (c *chronicle) zone() state.Command {
 	c.zones++
 	version := registry.ZoneVersion{Root: registry.RoleVersion{Version: 1, SHA256: strings.Repeat("a", 64)}}
@@ -144,7 +144,7 @@ type noteSigner struct {
 
 func (s noteSigner) Sign(text []byte) ([]byte, error) { return s.key.Sign(text) }
 
-// checkpoint signs the log as it is.
+// checkpoint returns a checkpoint command for the current log, signed with key.
 func (c *chronicle) checkpoint(key jws.PrivateKey) state.Command {
 	verifier, err := note.NewVerifier(verifierIn(c.t, c.country, key))
 	check(c.t, err)
@@ -158,7 +158,7 @@ func (c *chronicle) checkpoint(key jws.PrivateKey) state.Command {
 	return p.Command()
 }
 
-// publish seals the journal and signs it. It returns the seal's time.
+// publish seals the log and signs a checkpoint. It returns the seal's time.
 func (c *chronicle) publish() registry.Millis {
 	c.add(seal())
 	sealed := c.now
@@ -183,8 +183,8 @@ func keySource(key jws.PrivateKey) KeySource {
 	}
 }
 
-// restoreWith returns a restore of a backup at the first checkpoint, and of change files that end at these indexes and at the
-// last.
+// restoreWith prepares a restore that trusts key. Its backup ends at the first checkpoint, and its change files end at the given
+// Raft indexes and at the last entry.
 func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixture {
 	files := "0-4"
 	after := uint64(4)
@@ -203,7 +203,7 @@ func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixt
 
 var untilAdvice = regexp.MustCompile(`--until (\S+Z)`)
 
-// followUntil sets the --until that an error advises, and reports whether it advises one.
+// followUntil sets f.Until to the --until value that err advises, and reports whether err has such advice.
 func (f *restoreFixture) followUntil(t *testing.T, err error) bool {
 	advice := untilAdvice.FindStringSubmatch(fmt.Sprint(err))
 	if advice == nil {

@@ -12,11 +12,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file applies the entries of the change files as they are, so that each file's state hash can be compared. proof.go then
-// decides whether the result is safe, and omit.go takes out what nothing proves.
+// This file applies the change files' entries unmodified, so that each file's state hash can be compared. proof.go then decides
+// whether the result can be trusted, and omit.go removes the commands that cannot be verified.
 
 const (
-	// groupBytes is about how many bytes of entries are applied together, because each call of ApplyBatch costs a commit.
+	// groupBytes is the approximate size of a batch of entries to apply. Entries are batched because each ApplyBatch call costs a
+	// commit.
 	groupBytes = 1 << 20
 
 	// minFree is the disk space that the state needs for a flush. On a full disk, applying entries would block forever.
@@ -27,13 +28,13 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangesHeader
-	before registry.Millis // the latest time of the entries before the file: with that --until, the file is not opened
+	before registry.Millis // latest entry time before this file; with it as --until, the file is not opened
 }
 
 // fileEntry is a Raft entry from a change file.
 type fileEntry struct {
 	state.Entry
-	batch  *state.Batch // without commands for a configuration
+	batch  *state.Batch // empty for a Raft configuration entry
 	file   *verifiedFile
 	before registry.Millis // the latest value of --until that excludes this entry
 }
@@ -48,19 +49,19 @@ func (e *fileEntry) needsCheckpoint() bool {
 	return slices.ContainsFunc(e.batch.Commands, func(c state.Command) bool { return needsCheckpoint(c.Type) })
 }
 
-// entryQueue holds the entries that are read but not applied.
+// entryQueue batches the entries that have been read, and applies them to the restored state.
 type entryQueue struct {
 	store *fsm.Draft
 	trust Trust
 	now   time.Time
 
-	waiting []*fileEntry // of one file
-	bytes   int          // of waiting
+	waiting []*fileEntry // unapplied entries, all from one file
+	bytes   int          // total size of waiting
 
 	evidence evidence
-	tape     *tape           // the entries that may have to be applied again; nil if there are none
-	last     *fileEntry      // that was applied; nil if there is none
-	lastTime registry.Millis // the latest time in the state
+	tape     *tape           // records entries that may have to be reapplied; nil if there are none
+	last     *fileEntry      // the last applied entry, or nil
+	lastTime registry.Millis // the latest entry time in the state
 	files    int             // how many files were applied, in whole or in part
 }
 
@@ -93,7 +94,7 @@ func (q *entryQueue) flush() error {
 	return nil
 }
 
-// applyGroup applies entries of one file. At the file's end, it compares the state's hash with the file's.
+// applyGroup applies a batch of entries from one file. At the end of the file, it compares the state hash with the file header's.
 func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	if err := q.prepareTape(group); err != nil {
 		return diskError(err)
@@ -129,8 +130,8 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	return diskError(q.tape.record(entries, results))
 }
 
-// prepareTape starts a tape before the first command that may have to be left out. It drops a long tape once a checkpoint has covered
-// all such commands on it.
+// prepareTape starts recording entries for a possible rewind, before the first command that may have to be omitted. It discards a
+// large recording once a checkpoint covers all such commands in it.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {
@@ -156,14 +157,14 @@ func applyEntries(store *fsm.Draft, entries []state.Entry) ([][]state.Result, er
 	if err := store.DiskError(); err != nil {
 		return nil, diskError(err)
 	}
-	if free := store.Metrics().DiskAvailable; 0 < free && free < minFree { // 0: unknown
+	if free := store.Metrics().DiskAvailable; 0 < free && free < minFree { // 0 means unknown
 		return nil, registry.Errorf(registry.Unavailable,
 			"the disk of the data directory has only %d bytes free: free some space", free)
 	}
 	return store.ApplyBatch(entries)
 }
 
-// diskError gives a failure of the data directory the kind Unavailable, so that no file is blamed for it.
+// diskError wraps an error of the data directory with the kind Unavailable, so that it is not blamed on a backup or change file.
 func diskError(err error) error {
 	if err == nil {
 		return nil

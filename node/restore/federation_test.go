@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// federation is the registry under test, and another country with a provider. The leaders validate each write as real ones do.
+// federation is the registry under test, plus another country with a provider. Each write is validated as a real leader would
+// validate it.
 type federation struct {
 	*chronicle
 	abroad      *chronicle
@@ -89,7 +90,7 @@ func (f *federation) acceptance(p *passport, strand registry.Digest) state.Comma
 	return f.validated(state.ForeignAcceptanceCommand, proof.Attach(signed.Compact(), bundle.JSON()))
 }
 
-// emigrant returns a passport that the other country has closed for a move to this one.
+// emigrant returns a passport that has been transferred out of the other country, and can move to this one.
 func (f *federation) emigrant() *passport {
 	f.abroad.now = max(f.abroad.now, f.now)
 	f.abroad.add(f.abroad.operation(nil))
@@ -100,11 +101,11 @@ func (f *federation) emigrant() *passport {
 	check(f.t, err)
 	p.last = transfer
 	f.abroad.add(f.abroad.validated(state.OperationCommand, transfer.Bytes()))
-	f.abroad.now += 1000 // the recovery window
+	f.abroad.now += 1000 // let the recovery window pass
 	return p
 }
 
-// arrival returns the request that brings an emigrant here.
+// arrival returns the request that completes a passport's move to this country.
 func (f *federation) arrival(p passport) []byte {
 	bundle := f.proveAbroad(p.last.ID)
 	signed, err := registry.ArrivalContent{Sub: p.last.ID, From: f.abroad.country, Seal: registry.DigestOf(bundle.Seal.Root),

@@ -28,7 +28,7 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, er
 	return &verifiedFile{path: f.Path(), header: h, before: r.latest}, nil
 }
 
-// read queues the entries of a file that are new, up to Restore.Until.
+// read queues a file's entries that are not applied yet, up to Restore.Until.
 func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 	_, err := archive.ReadChanges(in, func(e state.Entry) (err error) {
 		if e.Index <= r.index || r.stopped {
@@ -46,7 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// An entry's time may lie before that of earlier ones. --until then has to exclude some of those too.
+		// Entry times are not monotonic. To exclude an entry that is dated before earlier ones, --until must exclude some of
+		// those too.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

@@ -48,9 +48,9 @@ func (h *history) openState(t *testing.T) *state.Store {
 // history is the first six Raft entries of a registry.
 type history struct {
 	entries  []state.Entry
-	hashes   map[uint64]string // of the state, by index
+	hashes   map[uint64]string // state hash at each Raft index
 	timeline string
-	key      *age.X25519Identity // the operator's
+	key      *age.X25519Identity // the operator's backup key
 	rootZone *proof.Trust
 }
 
@@ -106,10 +106,11 @@ func headerOf(store *state.Store) archive.Header {
 	return archive.Header{Kind: "backup", Country: "xz", Index: index, StateHash: fmt.Sprintf("%x", hash)}
 }
 
-// write stores a file such as "3-5:truncated", which has the entries after 3 and up to 5, and returns its path. The package leaves
-// a backup's format to Restore.Unpack, so a backup here has the entries after 0.
+// write creates the file described by a spec such as "3-5:truncated", and returns its path. That file has the entries after 3 and
+// up to 5, and is truncated. A spec that starts at 0 is a backup. It uses the change file format, which the fixture's
+// Restore.Unpack reads.
 func (h *history) write(t *testing.T, dir, file string) string {
-	has := func(mark string) bool { return strings.Contains(file, ":"+mark) }
+	has := func(suffix string) bool { return strings.Contains(file, ":"+suffix) }
 	header := archive.ChangesHeader{Country: "xz", Node: "n1", Timeline: h.timeline, Term: 1}
 	_, err := fmt.Sscanf(file, "%d-%d", &header.After, &header.Index)
 	check(t, err)
@@ -162,20 +163,20 @@ func (h *history) encode(t *testing.T, header archive.ChangesHeader) []byte {
 }
 
 func encrypt(t *testing.T, content []byte, key *age.X25519Identity) []byte {
-	var sealed bytes.Buffer
-	w, err := age.Encrypt(&sealed, key.Recipient())
+	var encrypted bytes.Buffer
+	w, err := age.Encrypt(&encrypted, key.Recipient())
 	check(t, err)
 	_, err = w.Write(content)
 	check(t, errors.Join(err, w.Close()))
-	return sealed.Bytes()
+	return encrypted.Bytes()
 }
 
-// restoreFixture is a restore with the operator's key, from a directory with some files.
+// restoreFixture is a Restore that reads from a directory of test files, with the operator's backup key.
 type restoreFixture struct {
 	Restore
 	paths []string
 	said  string
-	store *fsm.Draft // of the last attempt
+	store *fsm.Draft // the state from the last attempt
 }
 
 func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
@@ -211,14 +212,14 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 	return f
 }
 
-// nameBackup makes the restore take the first file, and only the change files from the directory.
+// nameBackup makes the restore use the first file as an explicitly named backup, and the directory as --changes.
 func (f *restoreFixture) nameBackup() {
 	f.File = f.paths[0]
 	f.Changes = []string{f.Destination}
 	f.Destination = ""
 }
 
-// expectState runs a restore, which must give the state at a Raft index.
+// expectState runs a restore, and checks that it reproduces the state at the given Raft index.
 func (h *history) expectState(t *testing.T, f *restoreFixture, index uint64) {
 	t.Helper()
 	done, err := f.Run(t.Context())

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// honestChronicle returns a random history, in which writes also stand between seals and their checkpoints.
+// honestChronicle returns a random history that also has writes between seals and their checkpoints.
 func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *chronicle {
 	c := newChronicle(t, clusterVersion)
 	write := func() {
@@ -40,8 +40,8 @@ func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *ch
 	return c
 }
 
-// forge returns a copy of a history in which one entry is dropped, changed or added. The hashes are correct. A checkpoint that no
-// longer fits is dropped, or replaced by the forger's own.
+// forge returns a copy of a history in which one entry is dropped, changed or added. The state hashes are recomputed. A
+// checkpoint that stops matching the log is dropped, or replaced by one signed with the forger's key.
 func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string) {
 	t := honest.t
 	forged = &chronicle{history: &history{hashes: map[uint64]string{}, key: honest.key, timeline: honest.timeline},
@@ -100,8 +100,9 @@ func journalOf(t *testing.T, store *state.Store, upTo registry.Millis) (leaves [
 	return leaves
 }
 
-// Whatever a forger does to one entry, and whichever advice the operator follows: the restore fails, or its state up to the
-// recovery point is the honest one, and all records verify. Only --unverified may give a recovery point that is not proved.
+// A forger tampers with one entry, and the operator follows any advice in the errors. The restore must either fail, or match the
+// honest history up to the recovery point, with valid signatures in all records. Only --unverified may yield an unproved recovery
+// point.
 func TestForgedFilesGiveNoFalseState(t *testing.T) {
 	outcomes := map[string]int{}
 	for seed := range uint64(10) {

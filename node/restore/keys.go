@@ -13,13 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file says which checkpoint keys a restore trusts. Keys are compared without their log's name, because a registry keeps
-// its key over a restore.
+// This file decides which checkpoint keys a restore trusts. Keys are compared without their log's origin, because a registry
+// keeps its key across a restore, although the origin changes.
 
-// KeySource returns checkpoint keys that the operator trusts for the restored state. It must not believe that state.
+// KeySource returns the checkpoint keys that the operator trusts for the restored state. The state is unverified, so a KeySource
+// must not trust its contents.
 type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// LogKeys is the source of the note verifier keys that belong to logs of the restored country.
+// LogKeys returns a KeySource for those of the given note verifier keys that belong to a log of the restored country.
 func LogKeys(keys []string) KeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {
@@ -32,8 +33,9 @@ func LogKeys(keys []string) KeySource {
 	}
 }
 
-// PolicyKeys is the source of the checkpoint keys in the registry's first policy, and in the restored policies that follow
-// from it by their signatures. The chain ends at a new operator's policy, for which only the root zone can vouch.
+// PolicyKeys returns a KeySource for the checkpoint keys in the registry's first policy, and in each restored policy that is
+// linked to it by a chain of valid signatures. The chain ends at a new operator's policy, which only the root zone can
+// authenticate.
 func PolicyKeys(first *registry.Policy) KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(first.Checkpoint)
@@ -60,15 +62,15 @@ func publicKeyOf(verifier string) ed25519.PublicKey {
 	if len(raw) != 1+ed25519.PublicKeySize {
 		return nil
 	}
-	return raw[1:] // without the algorithm
+	return raw[1:] // drop the algorithm byte
 }
 
-// keyring asks each source at most once, and only while a key is still unknown. So a restore with the node's own key needs no
+// keyring queries each KeySource at most once, and only until it finds the key. So a restore with the node's own key needs no
 // network.
 type keyring struct {
 	unasked []KeySource
 	keys    []ed25519.PublicKey
-	err     error // of the sources that have failed
+	err     error // joined errors of the failed sources
 }
 
 func (k *keyring) trusts(ctx context.Context, restored *state.Store, verifier string) bool {

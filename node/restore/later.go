@@ -11,16 +11,17 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// checkBackupDir returns an error if backup-dir has writes that the given files lack. A restore never takes those unasked, because
-// each voter may have other files, and all must reach the same state. A plan and a test restore lose nothing, and only warn.
+// checkBackupDir returns an error if backup-dir has writes that the given files lack. A restore never uses those writes
+// implicitly, because each voter may have different files, and all must reach the same state. For a plan or a test restore, which
+// lose nothing, it only warns.
 //
-// given says how far the files reach. listed has any files that the restore has considered already.
+// given describes how far the given files reach. listed holds any files that the restore has already considered.
 func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, listed backups.Catalog) error {
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
 		return nil
 	}
 	stored := r.ListBackupDir(ctx, listed)
-	if r.File != "" && r.BackupDir == backups.Parent(r.File) { // ListBackupDir leaves that directory out
+	if r.File != "" && r.BackupDir == backups.Parent(r.File) { // ListBackupDir skips that directory
 		stored = r.listBeside(ctx)
 	}
 
@@ -43,10 +44,10 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	return fmt.Errorf("nothing was restored, because %s", advice)
 }
 
-// findLater returns the path of a stored file with writes that the given files lack, or "". continues is true if the change files of
-// their timeline have all such writes.
+// findLater returns the path of a stored file with writes that the given files lack, or "". continues is true if all such writes
+// are in change files of the given timeline.
 func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later string, continues bool) {
-	// Only the time tells how far another timeline has got, or a stale backup.
+	// Raft indexes cannot be compared for another timeline or a stale backup, so compare those by time.
 	isDatedLater := func(timeline string, made time.Time) bool {
 		isChosen := r.Timeline == "" || r.Timeline == timeline
 		isWanted := r.Until.IsZero() || !made.After(r.Until)

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// restoreNamed restores the backup that the operator has named, with the change files beside it, or else those of --changes.
+// restoreNamed restores the backup file that the operator has named. It applies the change files from --changes if that is set,
+// and otherwise those beside the backup.
 func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	given, err := r.ListCandidates(ctx, r.Changes...)
 	if err != nil {
@@ -69,7 +70,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	return done, err
 }
 
-// extentOf describes how far a named backup and its change files reach.
+// extentOf returns the last Raft index and time that a named backup and its change files reach.
 func extentOf(timeline string, h archive.Header, changes []backups.ChangeFile) backups.Timeline {
 	t := backups.Timeline{ID: timeline, Owner: strings.TrimSuffix(backups.RegistrySeries(h.Country, ""), "-"), Index: h.Index, Last: h.Created}
 	for _, f := range changes {
@@ -81,7 +82,8 @@ func extentOf(timeline string, h archive.Header, changes []backups.ChangeFile) b
 	return t
 }
 
-// listBeside lists the directory or bucket of the named backup. The restore must work without permission to do so.
+// listBeside lists the directory or bucket that holds the named backup. A failure is only a warning, because a restore must work
+// without list permission.
 func (r *Restore) listBeside(ctx context.Context) backups.Catalog {
 	if r.File == "-" {
 		return backups.Catalog{}

@@ -10,28 +10,28 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file leaves out the commands that only a checkpoint could prove, and that none covers.
+// This file omits the commands that only a checkpoint could prove, if no checkpoint covers them.
 //
-// It runs after all files have passed their checks, because no state hash matches after an omission. It rewinds the state, and applies
-// the entries again without those commands. The ordinary rules then reject the writes that depend on them. The result follows from
-// the files alone, so all voters reach the same one.
+// It runs after all files have passed their checks, because no state hash matches after an omission. It rewinds the state, and
+// applies the entries again without those commands. The ordinary rules then reject the writes that depend on them. The result
+// depends only on the files, so all voters reach the same state.
 
-// maxListedRecords bounds Result.LeftOutRecords.
+// maxListedRecords limits the length of Result.OmittedRecords.
 const maxListedRecords = 1000
 
-// omitter applies a tape without its unproved commands.
+// omitter reapplies the recorded entries without their unproved commands.
 type omitter struct {
 	*replayer
 	group []editedEntry
-	bytes int // of group
+	bytes int // total size of group
 }
 
-// editedEntry is a taped entry, in which ticks may have replaced commands. A tick keeps the numbers of the other commands, from which
-// their salts are derived.
+// editedEntry is a recorded entry in which some commands may have been replaced by tick commands. The replacement preserves the
+// other commands' positions in the batch, from which their salts are derived.
 type editedEntry struct {
 	tapedEntry
 	original *state.Batch
-	omitted  []bool // by command: it is unproved
+	omitted  []bool // for each command, whether it was omitted as unproved
 }
 
 // omitUnproved replaces the restored state with one that lacks the unproved commands.
@@ -83,8 +83,8 @@ func (o *omitter) add(taped tapedEntry) (err error) {
 	return o.flush()
 }
 
-// edit takes the unproved commands out of an entry. After the first of them, it also takes out the commands that the original registry
-// rejected, because the new state might accept them.
+// edit removes the unproved commands from an entry. After the first omission, it also removes the commands that the original
+// registry rejected, because the new state might accept them.
 func (o *omitter) edit(e *editedEntry) (err error) {
 	edited := *e.original
 	edited.Commands = slices.Clone(edited.Commands)
@@ -109,8 +109,8 @@ func (o *omitter) edit(e *editedEntry) (err error) {
 	return err
 }
 
-// diverge notes that the histories differ from the entry with this index on. Later journal positions shift, so the new timeline must
-// not share them.
+// diverge records that the restored history differs from the original from this Raft index on. Later log positions shift, so the
+// new timeline must not share them with the old one.
 func (o *omitter) diverge(index uint64) error {
 	if err := o.flush(); err != nil {
 		return err
@@ -122,7 +122,7 @@ func (o *omitter) diverge(index uint64) error {
 	return nil
 }
 
-// flush applies the group, and reports each write that the state lacks afterwards.
+// flush applies the queued entries, and reports each originally accepted write that is missing from the result.
 func (o *omitter) flush() error {
 	var entries []state.Entry
 	for _, e := range o.group {
@@ -140,7 +140,7 @@ func (o *omitter) flush() error {
 			case result.BadSignature && (place{e.Entry.Index, i}).isAfter(o.entries.evidence.proved):
 				return fmt.Errorf("the signature in Raft entry %d is valid only under a key that nothing proves: the files are forged",
 					e.Entry.Index)
-			case !was.Changed || was.Partial: // no write was acknowledged
+			case !was.Changed || was.Partial: // the original registry acknowledged no write
 			case e.omitted[i] && e.original.Commands[i].Type == state.ZoneCommand:
 				o.report(e, i, "no checkpoint covers it; the leader repeats it by itself")
 			case e.omitted[i]:

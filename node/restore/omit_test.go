@@ -41,7 +41,7 @@ func TestWriteAfterUnprovedOneIsRestored(t *testing.T) {
 	c.expectState(t, c.restoreWith(c.logKey, first), c.end())
 }
 
-// A busy leader puts a seal and its clients' writes into one entry.
+// A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
 func TestOmissionBeginsAfterSealWithinEntry(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
@@ -58,7 +58,8 @@ func TestOmissionBeginsAfterSealWithinEntry(t *testing.T) {
 	}
 }
 
-// The old operator's policy has lost the race against its successor's. It must not win because that one is left out.
+// The old operator's policy was rejected, because its successor's policy came first. It must stay rejected when the restore omits
+// the successor's policy.
 func TestRejectedWriteStaysRejected(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	late := c.policy(c.accreditation, func(p *registry.Policy) { p.PerDay++ })
@@ -76,14 +77,14 @@ func TestRejectedWriteStaysRejected(t *testing.T) {
 	}
 }
 
-// outageHistory is a random history with witness outages and changes of leader, and a model of what a restore leaves out.
+// outageHistory is a random history with witness outages and leader changes. It also models which writes a restore omits.
 type outageHistory struct {
 	*federation
 	random *rand.Rand
 	writes []modelWrite
 
 	arrivals   map[registry.ID]modelArrival
-	provedSize uint64 // of the last checkpoint
+	provedSize uint64 // log size at the last checkpoint
 }
 
 type modelWrite struct {
@@ -123,7 +124,7 @@ func newOutageHistory(t *testing.T, seed uint64) *outageHistory {
 	return h
 }
 
-// changeLeader lets a new leader begin after a pause. The checkpoint that the old one had proposed comes too late.
+// changeLeader starts a new leader's term after a pause. The old leader's pending checkpoint arrives too late.
 func (h *outageHistory) changeLeader() {
 	h.add(seal())
 	late := h.checkpoint(h.logKey)
@@ -133,7 +134,7 @@ func (h *outageHistory) changeLeader() {
 	h.add(late)
 }
 
-// write adds one entry with a random write, and these commands before or after it.
+// write adds one entry that has a random write, at a random position among the given commands.
 func (h *outageHistory) write(with ...state.Command) {
 	var command state.Command
 	var emigrant *passport
@@ -162,7 +163,8 @@ func (h *outageHistory) write(with ...state.Command) {
 	}
 }
 
-// lost returns the writes from abroad that follow the last checkpoint, and the updates of the passports that arrived with them.
+// lost returns the writes that a restore must omit: the writes from other countries after the last checkpoint, and the updates to
+// passports that arrived through those writes.
 func (h *outageHistory) lost() []modelWrite {
 	return slices.DeleteFunc(slices.Clone(h.writes), func(w modelWrite) bool {
 		if w.kind == state.OperationCommand {
@@ -172,7 +174,7 @@ func (h *outageHistory) lost() []modelWrite {
 	})
 }
 
-// voter returns a restore from change files that are cut at random entries.
+// voter returns one voter's restore, from change files that are split at random entries.
 func (h *outageHistory) voter(keys ...KeySource) *restoreFixture {
 	ends := []uint64{h.random.Uint64N(h.end()), h.random.Uint64N(h.end()), h.random.Uint64N(h.end())}
 	slices.Sort(ends)
@@ -184,7 +186,7 @@ func (h *outageHistory) voter(keys ...KeySource) *restoreFixture {
 	return f
 }
 
-// writesOf returns the journal without its seals, and without the positions of these writes.
+// writesOf returns the log's entries, excluding seals and the writes in without.
 func writesOf(t *testing.T, store *state.Store, without []modelWrite) (writes []string) {
 	entries, err := store.Journal(0, 1000)
 	check(t, err)
@@ -248,7 +250,8 @@ func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	}
 }
 
-// expectSharedPrefix checks what decides whether a follower must rewind.
+// expectSharedPrefix checks the prefix that the old and new timelines share, which decides whether a follower of the log must
+// rewind.
 func (h *outageHistory) expectSharedPrefix(t *testing.T, f *restoreFixture, lost []modelWrite) {
 	shared := f.store.Shared
 	if len(lost) == 0 {
@@ -282,7 +285,8 @@ func (h *outageHistory) expectMovesCanBeRepeated(t *testing.T, f *restoreFixture
 	}
 }
 
-// expectAlteredFilesAreRefused ends the history with entries that follow an omission, where the restored state matches no hash.
+// expectAlteredFilesAreRefused checks that tampering is detected even in entries that follow an omission, although the final
+// restored state matches no file's hash.
 func (h *outageHistory) expectAlteredFilesAreRefused(t *testing.T) {
 	h.add(h.acceptance(h.createWithStrand()))
 	index := h.add(h.operation(nil))

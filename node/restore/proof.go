@@ -14,43 +14,46 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file decides whether a restored state is proved.
+// This file decides whether a restored state can be trusted.
 //
-// Anyone who can write the files can also correct their hashes. A checkpoint is different: its signature covers the log up to its
-// seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself, or be left out.
+// Anyone who can write the files can also recompute their hashes. A checkpoint cannot be forged that way: its signature covers
+// the log up to its seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself, or
+// be omitted.
 
 var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
 
-// Trust says what a restore demands of its files.
+// Trust configures how a restore authenticates its files.
 type Trust struct {
 	Keys []KeySource
 
 	// HasKey means that the operator has named a checkpoint key or a trust file, so the files must have a checkpoint.
 	HasKey bool
 
-	// Test marks a test restore. Without HasKey, it goes on under an unknown key.
+	// IsTestRestore is set for a test restore, which accepts an unknown checkpoint key unless HasKey is set.
 	Test bool
 
 	// Unverified accepts an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint can prove.
 	Unverified bool
 }
 
-// evidence is what a replay has seen so far.
+// evidence collects the checkpoints and suspect commands that a replay has seen so far.
 type evidence struct {
-	signers []signer // a new element for each change of the key
+	signers []signer // one element per run of checkpoints with the same key
 
-	// The first doubtful command after the last checkpoint's seal: beforeSeal if a later seal follows it, and otherwise afterSeal.
-	// A checkpoint settles only beforeSeal, because commands can stand between a seal and its checkpoint.
+	// These hold the first suspect command after the last checkpoint's seal: beforeSeal if a later seal follows the command, and
+	// otherwise afterSeal. A new checkpoint clears only beforeSeal, because it does not cover commands between its seal and
+	// itself.
 	beforeSeal, afterSeal *finding
 
-	stored *finding // the first bad signature that the state has stored, even if a checkpoint has followed
+	stored *finding // the first bad signature that the state stored, even if a checkpoint covers it
 
 	sealed   place // the newest seal
 	proved   place // the seal of the last checkpoint
 	fromZone place // the newest command that only a checkpoint can prove
 }
 
-// place is the Raft index of a command's entry, and its number there. The zero place stands for all commands in the full backup.
+// commandPosition locates a command by its entry's Raft index and its offset in that entry. The zero value represents all
+// commands in the full backup.
 type place struct {
 	index   uint64
 	command int
@@ -60,10 +63,10 @@ func (p place) isAfter(other place) bool {
 	return p.index > other.index || p.index == other.index && p.command > other.command
 }
 
-// hasUnproved reports whether the state has a command that only a checkpoint can prove, and that none covers.
+// hasUnproved reports whether the state has a command that only a checkpoint can prove, but no checkpoint covers it.
 func (e *evidence) hasUnproved() bool { return e.fromZone.isAfter(e.proved) }
 
-// lastCheckpoint returns nil if there is none.
+// lastCheckpoint returns the newest checkpoint seen so far, or nil.
 func (e *evidence) lastCheckpoint() *state.Publication {
 	if len(e.signers) == 0 {
 		return nil
@@ -71,19 +74,19 @@ func (e *evidence) lastCheckpoint() *state.Publication {
 	return e.signers[len(e.signers)-1].last
 }
 
-// signer is a run of checkpoints under one key.
+// signer is a run of consecutive checkpoints that are signed with the same key.
 type signer struct {
 	last   *state.Publication
-	before registry.Millis // a value of --until that excludes the run; 0 if the full backup has its first checkpoint
+	before registry.Millis // an --until value that excludes the run; 0 if it starts in the full backup
 }
 
-// finding is a command that a restore accepts only if a checkpoint covers it.
+// finding is a suspect command, which a restore accepts only if a checkpoint covers it.
 type finding struct {
 	entry *fileEntry
 	what  string
 }
 
-// addCheckpoint notes a checkpoint that matches the restored log.
+// addCheckpoint records a checkpoint that matches the restored log.
 func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
 	e.beforeSeal = nil
 	e.proved = e.sealed
@@ -94,7 +97,7 @@ func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
 	e.signers = append(e.signers, signer{last: p, before: before})
 }
 
-// addResults notes the commands of an applied entry.
+// addResults records the seals and suspect commands in an applied entry.
 func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust Trust, now time.Time) {
 	if made := entry.batch.Time.Time(); !trust.Unverified && lastbackup.InFuture(made, e.notBefore(now)) {
 		e.note(&finding{entry: entry, what: "is dated in the future, at " + wire.Time(entry.batch.Time).String() +
@@ -136,7 +139,8 @@ func (e *evidence) notBefore(now time.Time) time.Time {
 	return now
 }
 
-// needsCheckpoint reports whether only the leader could validate a command, with the root zone.
+// needsCheckpoint reports whether a command type was validated against the root zone, which only the leader could do. A restore
+// can trust such a command only if a checkpoint covers it.
 func needsCheckpoint(kind state.CommandType) bool {
 	switch kind {
 	case state.SuccessionCommand, state.ZoneCommand, state.ArrivalCommand, state.DepartureCommand, state.ForeignAcceptanceCommand:
@@ -145,7 +149,7 @@ func needsCheckpoint(kind state.CommandType) bool {
 	return false
 }
 
-// prove refuses the restored state, or sets its recovery point.
+// prove checks that the restored state can be trusted, and sets its recovery point.
 func (r *replayer) prove(ctx context.Context) error {
 	trust := r.restore.Trust
 	seen := &r.entries.evidence
@@ -153,7 +157,7 @@ func (r *replayer) prove(ctx context.Context) error {
 
 	if len(seen.signers) == 0 {
 		if !trust.HasKey {
-			return nil // a registry without a log
+			return nil // the registry signs no log
 		}
 		if !trust.Unverified {
 			return errors.New("the files have no signed checkpoint, so nothing proves them. Nothing was restored. " +
@@ -180,7 +184,7 @@ func (r *replayer) prove(ctx context.Context) error {
 	return r.refuseKey(ctx, &keys)
 }
 
-// refuseFirst returns the error for the first finding that is not nil, if there is one.
+// refuseFirst returns the error for the first non-nil finding, or nil if all are nil.
 func refuseFirst(findings ...*finding) error {
 	i := slices.IndexFunc(findings, func(f *finding) bool { return f != nil })
 	if i < 0 {
@@ -193,7 +197,8 @@ func refuseFirst(findings ...*finding) error {
 		&fileError{Path: f.entry.file.path, Err: cause}, wire.Time(f.entry.before))
 }
 
-// refuseKey returns the error for a last checkpoint under an unknown key. It does not print that key, which proves nothing.
+// refuseKey returns the error for a last checkpoint that is signed with an unknown key. The message omits the full key, because a
+// key taken from the files proves nothing.
 func (r *replayer) refuseKey(ctx context.Context, keys *keyring) error {
 	signers := r.entries.evidence.signers
 	last := r.entries.evidence.lastCheckpoint()

@@ -31,13 +31,13 @@ func TestUnknownKeyIsRefused(t *testing.T) {
 	expectRefusal(t, f, "does not know", "--trust", "--unverified")
 
 	otherCountry := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xa+", 1)
-	laterEpoch := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xz/1795000000000+", 1)
+	laterTimeline := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xz/1795000000000+", 1)
 	for name, test := range map[string]struct {
 		trust          Trust
 		passes, proved bool
 	}{
 		"another country's log":         {Trust{Keys: []KeySource{LogKeys([]string{otherCountry})}, HasKey: true}, false, false},
-		"the key under another epoch":   {Trust{Keys: []KeySource{LogKeys([]string{laterEpoch})}, HasKey: true}, true, true},
+		"the key under another epoch":   {Trust{Keys: []KeySource{LogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
 		"no key":                        {Trust{}, false, false},
 		"--unverified":                  {Trust{Unverified: true}, true, false},
 		"a test restore without a key":  {Trust{Test: true}, true, false},
@@ -60,7 +60,8 @@ func TestFilesWithoutCheckpointNeedUnverified(t *testing.T) {
 	h.expectState(t, f, 6)
 }
 
-// A key that a policy lists counts only if the policies lead to it from the operator's own file.
+// A checkpoint key in a restored policy is trusted only if a chain of signatures links that policy to the operator's own policy
+// file.
 func TestPolicyKeysFollowSignatures(t *testing.T) {
 	clerk := testkit.Key()
 	for name, trusted := range map[string]bool{"the operator": true, "a restricted key": false, "another operator": false} {
@@ -121,7 +122,7 @@ func TestBadEntryAfterSealIsRefused(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newChronicle(t, 7) // which would store the bad signature
+			c := newChronicle(t, 7) // cluster version 7 stores a bad signature
 			c.add(c.operation(nil))
 			c.add(seal())
 			forge(c)
@@ -145,7 +146,8 @@ func TestBadEntryAfterSealIsRefused(t *testing.T) {
 	}
 }
 
-// An honest registry below version 8 may have stored a bad signature. A trusted checkpoint shows that the files are not at fault.
+// An honest registry below cluster version 8 may have stored a bad signature. A trusted checkpoint proves that the files were not
+// tampered with.
 func TestBadEntryUnderTrustedCheckpointIsRestored(t *testing.T) {
 	c := newChronicle(t, 7)
 	c.add(spoiled(c.operation(nil)))

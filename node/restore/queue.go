@@ -13,8 +13,8 @@ import (
 type backupQueue struct {
 	env       backups.Env
 	plan      backups.Plan
-	waiting   []backups.Backup // the best first; never empty
-	postponed map[string]bool  // by path: see backups.IsPostponed
+	waiting   []backups.Backup // best first; never empty
+	postponed map[string]bool  // keyed by path; see backups.IsPostponed
 	firstErr  error
 }
 
@@ -22,8 +22,8 @@ func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// head returns the next backup to try. A backup that was already postponed gets no substitutes, so
-// it is postponed only once.
+// head returns the next backup to try. Reading a backup may be postponed in favour of a substitute, but only once: a backup that
+// was already postponed gets no substitutes.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
@@ -53,7 +53,7 @@ func (q *backupQueue) skipHead() bool {
 	return true
 }
 
-// replaceHead switches to a substitute after the head has failed.
+// replaceHead switches to a substitute backup after the current one has failed.
 func (q *backupQueue) replaceHead(failure error) error {
 	failed := q.waiting[0]
 	substitutes := q.substitutes()
@@ -92,7 +92,7 @@ func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	}
 
 	later := slices.DeleteFunc(q.substitutes(), func(b backups.Backup) bool { return b.Index <= index })
-	if index == 0 || len(later) == 0 { // 0: the replay has not begun
+	if index == 0 || len(later) == 0 { // index is 0 if the replay has not begun
 		return failure
 	}
 	q.env.Say("WARNING: trying a later backup, because the change files after %s fail at Raft entry %d", head.Path(), index+1)

@@ -1,8 +1,8 @@
-// Package restore restores a registry: it chooses a backup, and applies the change files to its state. Applying
-// entries is deterministic, so this reproduces the registry's state. Each file carries a state hash that detects
-// accidents, and the last signed checkpoint detects forgeries (proof.go).
+// Package restore restores a registry: it chooses a backup, and applies the change files to its state. Applying entries is
+// deterministic, so this reproduces the registry's state. Each file carries a state hash that detects accidental corruption, and
+// the last signed checkpoint detects forgeries (proof.go).
 //
-// Package backups names the files, and node/archive has their format. Start with Restore.Run.
+// Package backups names the files, and node/archive defines their format. Start with Restore.Run.
 package restore
 
 import (
@@ -23,19 +23,19 @@ import (
 // Result describes how far a restore got.
 type Result struct {
 	Backup    archive.Header
-	State     archive.Header // after the replay
+	State     archive.Header // describes the state after the replay
 	Files     int            // how many change files were applied, in whole or in part
-	Index     uint64         // of the state's last entry
-	Reached   wire.Time      // the recovery point: the time of the last checkpoint, or LastWrite if there is none
-	Proved    bool           // that checkpoint has a trusted key
+	Index     uint64         // Raft index of the state's last entry
+	Reached   wire.Time      // time of the last checkpoint, or LastWrite if there is none
+	Proved    bool           // the last checkpoint is signed with a trusted key
 	LastWrite wire.Time      // the latest time of an entry in the state
 	Warnings  []string
 
-	LeftOut        int           // how many writes in the files the state lacks; each is also a message
-	LeftOutRecords []registry.ID // the first thousand records that they were about
+	LeftOut        int           // number of writes in the files that were not restored; each is reported
+	LeftOutRecords []registry.ID // the first 1000 records that those writes affected
 }
 
-// errTooLate says that the backup itself is past Restore.Until.
+// errTooLate means that the backup itself has entries after Restore.Until.
 var errTooLate = errors.New("take an earlier backup")
 
 // fileError means that a file passed verification but failed when it was applied. A new replay without it may succeed.
@@ -43,7 +43,7 @@ type fileError struct {
 	Path string
 	Err  error
 
-	before registry.Millis // see verifiedFile
+	before registry.Millis // see verifiedFile.before
 }
 
 func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
@@ -59,7 +59,7 @@ func (r *replayer) run(ctx context.Context) error {
 	}
 
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
-	defer func() { _ = r.entries.dropTape() }() // closing the draft reports what cannot be removed
+	defer func() { _ = r.entries.dropTape() }() // Draft.Close reports any failure to clean up
 
 	checkpoint, err := r.store.Log().Latest()
 	if err != nil {
@@ -127,8 +127,8 @@ func (r *replayer) replay(ctx context.Context) error {
 	return nil
 }
 
-// sortOut returns the files of the backup's timeline, and the files of unknown timelines that are no older than the backup.
-// It drops all others, which are left over from before an earlier restore.
+// partitionByTimeline returns the files of the backup's timeline, and the files of unknown timelines that are no older than the
+// backup. It drops all others, which are left over from before an earlier restore.
 func sortOut(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
 	known := Lineage(timelines)
 	for _, f := range all {
@@ -145,22 +145,22 @@ func sortOut(all []backups.ChangeFile, timelines state.Timelines, created time.T
 
 type replayer struct {
 	restore *Restore
-	files   []backups.ChangeFile // those of several nodes may overlap
+	files   []backups.ChangeFile // files from different nodes may overlap
 	store   *fsm.Draft
 	result  *Result
 
-	foreign  []backups.ChangeFile // see sortOut
+	foreign  []backups.ChangeFile // files of unknown timelines; see partitionByTimeline
 	entries  entryQueue
-	index    uint64          // of the last entry that was read; it may still be queued
-	latest   registry.Millis // the latest time up to that entry
+	index    uint64          // Raft index of the last entry read, which may still be queued
+	latest   registry.Millis // the latest entry time up to index
 	stopped  bool            // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
 	postponed map[string]bool // the paths of files that were already postponed: see backups.IsPostponed
-	suspects  map[string]bool // the series of the nodes that have a failed file
+	suspects  map[string]bool // the nodes, by backup series, that have a failed file
 }
 
-// unusableFile is a file that has failed its check. Another node's file may have the same entries.
+// unusableFile is a change file that failed verification. Another node's file may have the same entries.
 type unusableFile struct {
 	path string
 	last uint64
@@ -215,8 +215,8 @@ func (r *replayer) advise(err error) error {
 		"add --until %s", err, until)
 }
 
-// hasReachedUntil reports whether the replay may open no further file. A refused file can backdate its entries, so their times
-// must not decide that.
+// hasReachedUntil reports whether the replay has reached Restore.Until, and so must open no further file. It decides without the
+// next file's entry times, because a bad file could backdate them.
 func (r *replayer) hasReachedUntil() bool { return r.stopped || r.isTooLate(r.latest+1) }
 
 func (r *replayer) isTooLate(t registry.Millis) bool {

@@ -18,11 +18,11 @@ import (
 // Restore chooses, unpacks and replays a registry's backup files.
 type Restore struct {
 	*backups.Choice
-	Country registry.Country // empty if it is unknown
-	Changes []string         // further directories or buckets
+	Country registry.Country // empty if unknown
+	Changes []string         // additional directories or buckets with change files
 	Trust   Trust
 
-	// NoChanges leaves out the change files beside a backup that the operator has named.
+	// NoChanges skips the change files beside a backup that the operator has named.
 	NoChanges bool
 
 	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
@@ -58,7 +58,7 @@ func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	return done, err
 }
 
-// plan chooses the files for a restore, a test restore and PrintPlan alike.
+// plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
 func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	plan, err := r.Plan(ctx, backups.RegistrySeries(r.Country, ""), r.Changes...)
 	if err != nil {
@@ -73,7 +73,7 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	}
 
 	given := plan.Timeline
-	given.Index = max(given.Index, plan.Backups[0].Index) // the name of a stale backup has none
+	given.Index = max(given.Index, plan.Backups[0].Index) // a stale backup's name has no index
 	if err := r.checkBackupDir(ctx, given, plan.Catalog); err != nil {
 		return plan, err
 	}
@@ -84,8 +84,9 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	return plan, nil
 }
 
-// rankStaleBackups reads the Raft index of each recent stale backup, because its name lacks the index. Such a backup is
-// either far behind, or comes from the last surviving node and has more entries than any other file.
+// rankStaleBackups reads the Raft index from the header of each recent stale backup, whose name lacks the index. A stale backup
+// comes from a node that could not confirm that it was up to date. It is either far behind, or comes from the last surviving node
+// and has more entries than any other file.
 func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
@@ -93,7 +94,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 			continue
 		}
 
-		// Later change files from the same node show its progress, so this backup is then not essential.
+		// If the same node wrote later change files, those show how far it got, so this backup is not essential.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})
@@ -163,7 +164,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 	return nil
 }
 
-// tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot open.
+// tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot decrypt.
 func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b backups.Backup) error {
 	noCost := func(backups.ChangeFile) int { return 0 }
 	steps := backups.Steps(b.Index, plan.Changes, noCost)
@@ -185,7 +186,7 @@ func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b bac
 	return nil
 }
 
-// firstOpened returns the first of the files that the keys can open, or else the first error.
+// firstOpened returns the first file that the keys can decrypt, or else the first error.
 func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (_ backups.ChangeFile, firstErr error) {
 	for _, f := range files {
 		err := r.TryKeys(ctx, f.File)
@@ -199,7 +200,7 @@ func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (
 	return backups.ChangeFile{}, firstErr
 }
 
-// restoreChosen restores the best usable backup. It replaces a failed file with others only if no data is lost.
+// restoreChosen restores the best usable backup. It substitutes other files for a failed one only if no data is lost.
 func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 	plan, err := r.plan(ctx)
 	if err != nil {
@@ -239,7 +240,7 @@ func isFaultOfBackup(err error) bool {
 
 func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {
 	outline := plan.Outline(r.Env, b, r.Until)
-	outline.RecoveryPoint = time.Time{} // only the proved one is shown
+	outline.RecoveryPoint = time.Time{} // show the recovery point only once it is verified
 	if err := r.Print(outline); err != nil {
 		return Result{}, err
 	}

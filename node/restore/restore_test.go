@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// See history.write for the notation of files.
+// A restore works around overlapping and bad files. See history.write for the file notation.
 func TestRestoreFindsWayToRecoveryPoint(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
-		files, further string // in the destination, and in a second directory
+		files, further string // files in the destination, and in a second directory
 		until          time.Time
 		index          uint64
 		says           string
@@ -49,7 +49,7 @@ func TestRestoreFindsWayToRecoveryPoint(t *testing.T) {
 func TestRestoreRefusesBrokenChain(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
-		files, cause string // the files follow a good chain up to the index 4
+		files, cause string // files is appended to a good chain that ends at index 4
 		advisesLoss  bool
 	}{
 		{"5-6", "have a gap", true},
@@ -85,7 +85,7 @@ func TestNamedBackupBringsItsChangeFiles(t *testing.T) {
 	for _, test := range []struct {
 		files     string
 		noChanges bool
-		index     uint64 // 0 for a refusal
+		index     uint64 // 0 if the restore must fail
 	}{
 		{"0-3 3-4 4-6", false, 6},
 		{"0-3 3-4 4-6", true, 3},

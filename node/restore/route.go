@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file finds a route through the change files of all nodes, and reroutes when a file fails.
+// This file selects a sequence of change files from those of all nodes, and selects again when a file fails.
 
 // applyAll applies the files up to the first gap, or up to Restore.Until.
 func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
@@ -60,8 +60,8 @@ func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	return cost
 }
 
-// substitutes returns the files that can replace the first file of a step. It returns nil if that file was
-// already postponed.
+// substitutes returns the alternatives to a step's preferred (first) change file. It returns nil if that file was already
+// postponed.
 func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil
@@ -69,8 +69,8 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	return backups.FilesOf(step[1:])
 }
 
-// applySteps applies the first file of each step. If such a file fails its check, it returns that step with the error.
-// first is the backup's Raft index.
+// applySteps applies the preferred (first) change file of each step. If that file fails verification, it returns the step with
+// the error. first is the backup's Raft index.
 func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backups.ChangeFile) (failed []backups.ChangeFile, _ error) {
 	var chosen []backups.File
 	last := first
@@ -110,7 +110,7 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 	return nil, nil
 }
 
-// forgetFailure drops the first failure of a postponed file, once it has had its second try.
+// forgetFailure clears the recorded failure of a postponed file after its second attempt.
 func (r *replayer) forgetFailure(f backups.ChangeFile) {
 	if r.postponed[f.Path()] {
 		r.unusable = slices.DeleteFunc(r.unusable, func(bad unusableFile) bool { return bad.path == f.Path() })

@@ -15,21 +15,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxIdleTapeBytes is how long a tape gets while nothing on it is unproved. A new one costs a flush of the state, and an old one disk
-// space and time. Tests lower it.
+// maxIdleTapeBytes is how large a tape of recorded entries may grow while it holds no unproved command. Starting a new tape costs
+// a flush of the state, while keeping an old one costs disk space and time. Tests lower it.
 var maxIdleTapeBytes = 64 << 20
 
-// tape is a snapshot of the state, and a file with the entries that were applied since. It is on disk, because a registry can go
-// for days without a checkpoint. Reading the change files again would not do: they may have been replaced since they were checked.
+// tape lets a restore rewind and reapply entries. It consists of a snapshot of the state, and a file with the entries applied
+// since. It is on disk, because a registry can go for days without a checkpoint. Rereading the change files would be unsafe: they
+// may have been replaced since they were verified.
 type tape struct {
 	store   *fsm.Draft
 	file    vfs.File
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
-	bytes   int // of the entries
+	bytes   int // total size of the recorded entries
 }
 
-// tapedEntry is an entry, and what each of its commands did in the original registry.
+// tapedEntry is a recorded Raft entry, with the outcome that each of its commands had in the original registry.
 type tapedEntry struct {
 	Entry    state.Entry
 	Outcomes []outcome
@@ -37,8 +38,8 @@ type tapedEntry struct {
 
 type outcome struct {
 	Changed bool        // the command has changed the state
-	Partial bool        // see state.Result.More
-	Record  registry.ID // empty if the command is about none
+	Partial bool        // the command stored only one page of an arriving passport's history
+	Record  registry.ID // the affected record, if any
 }
 
 func outcomeOf(r state.Result) outcome {
@@ -69,7 +70,7 @@ func (t *tape) record(entries []state.Entry, results [][]state.Result) error {
 	return nil
 }
 
-// rewind returns the state to the start of the tape.
+// rewind rolls the state back to before the first recorded entry.
 func (t *tape) rewind() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
@@ -77,7 +78,7 @@ func (t *tape) rewind() error {
 	return t.store.Rewind()
 }
 
-// entries yields what was recorded before rewind.
+// entries yields the recorded entries. Call rewind first.
 func (t *tape) entries() iter.Seq2[tapedEntry, error] {
 	return func(yield func(tapedEntry, error) bool) {
 		decoder := gob.NewDecoder(io.NewSectionReader(t.file, 0, math.MaxInt64))

@@ -13,19 +13,19 @@ import (
 
 // This file relates the timeline IDs in file names to a state's own timeline and its ancestors.
 
-// TimelineOf returns the ID in the names of a timeline's files. See archive.ChangesHeader.Timeline.
+// TimelineID converts a timeline's hex name (archive.ChangesHeader.Timeline) to the ID that appears in its file names.
 func TimelineOf(timeline string) string {
 	name, _ := hex.DecodeString(timeline) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name)).ID
 }
 
-// PresentTimeline returns the ID of a state's own timeline.
+// CurrentTimelineID returns the ID of a state's current timeline.
 func PresentTimeline(timelines state.Timelines) string {
 	name := timelines.Present().Name
 	return TimelineOf(hex.EncodeToString(name[:]))
 }
 
-// Lineage returns the IDs of a state's timelines. Its own is the last.
+// Lineage returns the IDs of a state's timelines, oldest first. The last is the current timeline.
 func Lineage(timelines state.Timelines) (ids []string) {
 	for _, t := range timelines {
 		ids = append(ids, TimelineOf(hex.EncodeToString(t.Name[:])))
@@ -33,16 +33,16 @@ func Lineage(timelines state.Timelines) (ids []string) {
 	return ids
 }
 
-// Doubt explains why one of the stored timelines, rather than the state's own, may be the production timeline. It returns ""
-// if the state's timeline is a successor of them all.
+// TimelineConflict explains why one of the stored timelines, rather than the state's own, may be the production timeline. It
+// returns "" if the state's timeline descends from all of them.
 func Doubt(timelines state.Timelines, stored []backups.Timeline) string {
-	if len(timelines) == 0 { // cluster version 1
+	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""
 	}
 	lineage := Lineage(timelines)
 	own := PresentTimeline(timelines)
 
-	for _, t := range slices.Backward(stored) { // the latest is the likeliest
+	for _, t := range slices.Backward(stored) { // newest first, as the most likely conflict
 		i := slices.Index(lineage, t.ID)
 		switch {
 		case t.ID == "" || t.ID == own:

@@ -1,5 +1,5 @@
-// Package event defines the events that a node reports about its cluster. Each has a constant message and a level, so that an
-// operator can filter the log. docs/guides/monitoring.md lists those that need a person.
+// Package event defines the cluster events that a node writes to its server log. Each has a constant message and a level, so that
+// an operator can filter on them. docs/guides/monitoring.md lists the events that need attention.
 package event
 
 import (
@@ -8,10 +8,10 @@ import (
 	"log/slog"
 )
 
-// Kind is the message of an event in the log. Operators' filters match it, so it must not be reworded.
+// Kind is an event's message in the server log. Operators' filters match it, so it must not be reworded.
 type Kind string
 
-// Membership.
+// Membership events.
 const (
 	ChangeRequested   Kind = "membership change requested"
 	MemberJoined      Kind = "member joined"
@@ -26,10 +26,10 @@ const (
 	ForeignData       Kind = "data of another registry"
 )
 
-// ErrNodeRemoved is the cause of a node's refusals after the event NodeRemoved.
+// ErrNodeRemoved is the cause in the errors with which a node rejects requests after its removal from the cluster.
 var ErrNodeRemoved = errors.New("the node was removed")
 
-// The network between the nodes.
+// Events of the network between the nodes.
 const (
 	MemberUnreachable    Kind = "member unreachable"
 	MemberReachable      Kind = "member reachable"
@@ -42,7 +42,7 @@ const (
 	SnapshotStalled      Kind = "snapshot stalled"
 )
 
-// Health and time.
+// Health and clock events.
 const (
 	NodeUnable     Kind = "node unable to lead"
 	NodeImpaired   Kind = "node impaired"
@@ -56,7 +56,7 @@ const (
 	TimeCaughtUp   Kind = "registry time caught up"
 )
 
-// Stored data.
+// Storage events.
 const (
 	StateMismatch    Kind = "state mismatch"
 	ScrubFailed      Kind = "scrub failed"
@@ -65,7 +65,7 @@ const (
 	CompactionFailed Kind = "raft log compaction failed"
 )
 
-// The transparency log.
+// Transparency log events.
 const (
 	NewLog              Kind = "new log"
 	PublishingFailed    Kind = "publishing failed"
@@ -75,7 +75,8 @@ const (
 	WitnessRecovered    Kind = "witness recovered"
 )
 
-// levels has the events that are not routine. ERROR needs a person now, and WARN needs one soon. All others are INFO.
+// levels holds the log levels of the events that are not routine. ERROR needs attention now, and WARN soon. All other events are
+// INFO.
 var levels = map[Kind]slog.Level{
 	StateMismatch:      slog.LevelError,
 	RegistrySplit:      slog.LevelError,
@@ -107,11 +108,11 @@ var levels = map[Kind]slog.Level{
 	WitnessFailed:     slog.LevelWarn,
 }
 
-// Reporter reports an event. what tells the operator what has happened and what to do. fields are keys and values, as in
-// package slog. Any goroutine may call it.
+// Reporter reports an event. The argument what is a sentence for the operator that says what happened and what to do. fields are
+// key-value pairs, as in package slog. Any goroutine may call a Reporter.
 type Reporter func(kind Kind, what string, fields ...any)
 
-// Logger returns a Reporter that writes to log.
+// NewReporter returns a Reporter that writes to log.
 func Logger(log *slog.Logger) Reporter {
 	log = log.With("component", "cluster")
 	return func(kind Kind, what string, fields ...any) {

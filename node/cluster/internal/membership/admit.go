@@ -27,7 +27,7 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (start
 	if term == nil {
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
-	if !startup.IsMember(c.Raft.Members(), name) { // before the lock, so that a removed node cannot hold up changes
+	if !startup.IsMember(c.Raft.Members(), name) { // checked before locking, so a removed node cannot block changes
 		return startup.AdmitReply{}, notMemberError(name)
 	}
 	if err := c.lock(ctx); err != nil {
@@ -54,8 +54,8 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (start
 	return c.admitReply(term, name)
 }
 
-// checkNotRunning refuses the admission if another process with data answers at the member's address. That happens when a
-// node's certificate was copied, and both the original and the copy run.
+// checkNotRunning refuses the admission if another process with data responds at the member's address. That happens when a node's
+// certificate was copied, and both the original and the copy are running.
 func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*startup.Poll)
 	defer cancel()
@@ -63,7 +63,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 	var hello startup.HelloReply
 	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
 	if err != nil || !hello.HasRun || hello.Process == process {
-		return nil // the node is down, has no data, or is the process that asks
+		return nil // the node is down, has no data, or is the requesting process
 	}
 
 	address, _ := c.Others.AddressOf(name)

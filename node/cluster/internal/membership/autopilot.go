@@ -44,7 +44,7 @@ type Autopilot struct {
 	Life             *lifecycle.Lifetime
 	Raft             AutopilotRaft
 	CommittedMembers CommittedMembersFunc
-	LogEnd           func() (index, term uint64) // of this node's last entry
+	LogEnd           func() (index, term uint64) // returns this node's last Raft log entry
 	Reports          *report.Table
 	Eligibility      *Eligibility
 	Leader           Leader
@@ -89,10 +89,10 @@ type delegate struct {
 	autopilot.StablePromoter
 	node *Autopilot
 
-	removing atomic.Bool // a dead member's removal is under way
+	removing atomic.Bool // a dead member is being removed
 
 	mu           sync.Mutex
-	runningSince time.Time // since when this leader has run without a long process pause
+	runningSince time.Time // when this node became leader or resumed from a long pause
 	lastCall     time.Time // when lastResume was last called
 }
 
@@ -145,7 +145,7 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 			IsLeader:    member.ID == raft.ServerID(d.node.Name),
 		}
 		if member.Suffrage == raft.Voter {
-			server.NodeType = autopilot.NodeVoter // raft-autopilot counts the voters to know how many it may remove
+			server.NodeType = autopilot.NodeVoter // raft-autopilot limits removals by the number of voters
 		}
 
 		silentSince := resumed
@@ -203,9 +203,9 @@ func (d *delegate) FilterFailedServerRemovals(
 	return failed
 }
 
-// CalculatePromotionsAndDemotions implements autopilot.Promoter. Of the members that raft-autopilot would promote, it keeps
-// the ones that could also replace the leader (Eligibility). A member that has just come back after losing its data must first
-// send reports for StabilizationTime, because raft-autopilot may still count it as healthy from before the loss.
+// CalculatePromotionsAndDemotions implements autopilot.Promoter. It filters raft-autopilot's promotions, and keeps only members
+// that could replace the leader (see Eligibility). A member that has just rejoined after losing its data must first send reports
+// for StabilizationTime, because raft-autopilot may still consider it healthy from before the loss.
 func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()

@@ -42,7 +42,7 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	}
 }
 
-// slowRemovals answers each removal with the next value of outcomes.
+// slowRemovals is a fake Raft whose RemoveServer future blocks until it receives a result from outcomes.
 type slowRemovals struct {
 	AutopilotRaft
 	raft.IndexFuture

@@ -1,9 +1,10 @@
 package membership
 
-// This file has the last step of a join. The new member starts as a nonvoter, and Join waits until the leader has promoted it,
-// and until it serves reads. It can vote once it has stored the log, but serves only once it has applied it.
-// The leader holds a promotion back while the member has a blocker: a fault or a missing setting that would keep it from leading.
-// The API's type for a fault is wire.HealthFault.
+// This file implements the last step of a join. The new member starts as a nonvoter, and Join waits until it is promoted and
+// serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied it.
+//
+// The leader delays the promotion while the member has a blocker: a fault or a missing setting that would keep it from leading. A
+// blocker is reported as a wire.HealthFault.
 
 import (
 	"context"
@@ -20,21 +21,21 @@ import (
 )
 
 const (
-	// JoinSilenceTimeout is how long Join waits for a new member that does not answer. It is long, because a node does not
-	// answer while it opens a received snapshot.
+	// JoinSilenceTimeout is how long Join waits for an unresponsive new member. It is long because a node does not respond while
+	// it opens a received snapshot.
 	JoinSilenceTimeout = time.Minute
 
-	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have corrected them
-	// and restarted the member. So Join waits until a status report from before that restart is too old to count.
+	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have fixed them and
+	// restarted the member, so Join waits for the status reports from before that restart to expire.
 	settingsTimeout = MaxSilence + time.Second
 
-	// faultTimeout is how long Join tolerates a fault of the new member, which may pass by itself. Even a key that is not allowed
-	// may be right: an empty node replays the entries from before that key's rotation, and the fault then lingers for a moment.
+	// faultTimeout is how long Join tolerates a fault on the new member, because faults can be transient. For example, an empty
+	// node briefly reports a valid signing key as not allowed, while it replays the entries from before the key was rotated in.
 	faultTimeout = 15 * time.Second
 )
 
-// awaitJoined waits until a member serves reads and, unless it is a replica, votes. It gives up if the member is removed, stops
-// answering, or has a lasting problem that keeps the leader from promoting it.
+// awaitJoined waits until a member serves reads and, unless it is a replica, is a voter. It gives up if the member is removed,
+// stops responding, or has a persistent problem that prevents its promotion.
 func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) error {
 	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
 	ctx, watcher := stall.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
@@ -46,7 +47,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	defer watcher.Stop()
 
 	wasMember, votes := false, false
-	lastUnblocked := time.Now() // when the leader last named no problem
+	lastUnblocked := time.Now() // when the member last had no blocker
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
@@ -98,7 +99,8 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		"see dcann cluster status --config FILE", name, role)
 }
 
-// askForStatus asks the leader about a member. If the leader does not answer, the result has no report of another node.
+// fetchStatus gets a member's status from the leader. If the leader is unreachable, the status of any node but this one lacks the
+// member's report.
 func (c *Changer) askForStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
@@ -111,7 +113,7 @@ func (c *Changer) askForStatus(ctx context.Context, name string) wire.NodeStatus
 	return wire.NodeStatus{}
 }
 
-// servesReads reports whether a member has lately told the leader that its state is recent enough for bounded reads.
+// servesReads reports whether a member has recently reported to the leader that its state is fresh enough for bounded reads.
 func servesReads(status wire.NodeStatus) bool {
 	return status.Heard != nil && *status.Heard <= MaxSilence.Milliseconds() && !status.Stale
 }
@@ -126,7 +128,7 @@ func checkBlocker(name string, blocker wire.HealthFault, lasted time.Duration) e
 		return nil
 	}
 
-	// Missing settings and a key that still cannot sign need an operator. Other faults may pass by themselves.
+	// Missing settings and a key that still cannot sign need an operator. Other faults may be transient.
 	kind := registry.Unavailable
 	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
 		kind = registry.Conflict

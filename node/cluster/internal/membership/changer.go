@@ -26,10 +26,10 @@ const (
 	ChangeTransfer = "transfer"
 )
 
-// anyConfigIndex, as the prevIndex of a Raft configuration change, makes the change whatever the current configuration is.
+// anyConfigIndex is the prevIndex that makes a Raft configuration change unconditional.
 const anyConfigIndex = 0
 
-// Request asks the leader for one change. It is the request of peerrpc.MethodMembership.
+// Request is a membership change that is sent to the leader with peerrpc.MethodMembership.
 type Request struct {
 	Change  string `cbor:"1,keyasint"`
 	Name    string `cbor:"2,keyasint"`
@@ -41,7 +41,7 @@ type Request struct {
 	Seen uint64 `cbor:"5,keyasint,omitempty"`
 }
 
-// describe returns what the request asks for, for the log. Its fields are not validated yet, so they are cut.
+// describe summarizes the request for the server log. It truncates the fields, because they are not validated yet.
 func (r Request) describe() string {
 	switch {
 	case r.Change == ChangeJoin:
@@ -69,9 +69,9 @@ type Changer struct {
 	Leader   Leader
 	Reads    ReadBarrier
 	Handover Handover
-	Overview func(context.Context) wire.Overview // asks the leader for the status of all members
+	Overview func(context.Context) wire.Overview // fetches all members' status from the leader
 
-	// Changing is held on the leader during each change.
+	// Changing is the lock that serializes membership changes on the leader.
 	Changing *semaphore.Weighted
 }
 
@@ -85,12 +85,13 @@ func (c *Changer) TransferLeadership(ctx context.Context, name string) error {
 	return c.send(ctx, Request{Change: ChangeTransfer, Name: name})
 }
 
-// send has the leader carry out the request. If there is no leader, it waits for one.
+// send calls SendOnce, and retries while there is no leader.
 func (c *Changer) send(ctx context.Context, request Request) error {
 	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendOnce(ctx, request) })
 }
 
-// SendOnce has the leader carry out the request. peerrpc.ErrNoLeader means that nothing was done.
+// SendOnce forwards the request to the leader, or handles it locally if this node leads. peerrpc.ErrNoLeader means that nothing
+// was done.
 func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	if c.Others.Alone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
@@ -119,7 +120,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	return err
 }
 
-// Handle carries out a request on the leader, and logs which node it is from.
+// Handle executes a request on the leader, and logs which node sent it.
 func (c *Changer) Handle(ctx context.Context, from string, request Request) error {
 	if c.Leader.Leading() == nil {
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
@@ -134,8 +135,8 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 		return err
 	}
 
-	// Refuse a request that is older than the configuration. The error is ErrNoLeader because that makes a sender that is still
-	// waiting retry, with the current index.
+	// Reject a request that is older than the configuration. Returning ErrNoLeader makes a sender that is still waiting retry
+	// with the current index.
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
 		return peerrpc.ErrNoLeader
 	}
@@ -156,7 +157,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 		request.Change)
 }
 
-// lock takes Changing, unless ctx ends first.
+// lock acquires c.Changing. It fails if ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
 	if c.Changing.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("another membership change is under way, or this one has timed out: " +
@@ -205,8 +206,8 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 	return c.Handover.TransferOnRequest(ctx, name)
 }
 
-// countAlive calls all voters except the excluded one, and returns how many there are and how many answer. The status reports
-// that the leader has stored are not enough: a node may have died since its last report, and a new leader has no reports yet.
+// countAlive calls all voters except the excluded one, and returns how many there are and how many respond. It cannot rely on the
+// stored status reports: a node may have died since its last report, and a new leader has no reports yet.
 func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, excluded string) (voters, alive int) {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()

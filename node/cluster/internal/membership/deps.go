@@ -17,21 +17,21 @@ import (
 
 // Settings are the node's settings that concern membership.
 type Settings struct {
-	Name            string         // of this node
-	Configured      []peerrpc.Peer // the nodes that the settings list
+	Name            string         // this node's name
+	Configured      []peerrpc.Peer // the nodes listed in the settings
 	ElectionTimeout time.Duration
 	ProposeTimeout  time.Duration
 	Event           event.Reporter
 }
 
-// Raft is what this package reads from Raft.
+// Raft is the read-only part of Raft that this package uses.
 type Raft interface {
 	LeaderName() string
 	// Members returns the latest configuration. It may not be committed yet.
 	Members() raft.Configuration
 }
 
-// ChangeRaft can also change the configuration. Only the Changer has it.
+// ConfigurableRaft extends Raft with the configuration changes that Changer makes.
 type ChangeRaft interface {
 	Raft
 	AddVoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
@@ -40,7 +40,8 @@ type ChangeRaft interface {
 	RemoveServer(id raft.ServerID, prevIndex uint64, timeout time.Duration) raft.IndexFuture
 }
 
-// AutopilotRaft is what raft-autopilot demands. That includes a leadership transfer, which our promoter never asks for.
+// AutopilotRaft is the Raft interface that raft-autopilot requires. It includes leadership transfer, although our promoter never
+// requests one.
 type AutopilotRaft interface {
 	Raft
 	autopilot.Raft
@@ -49,7 +50,7 @@ type AutopilotRaft interface {
 // CommittedMembersFunc returns the latest committed configuration and its index, which raft.Raft does not expose.
 type CommittedMembersFunc func() (servers []raft.Server, index uint64)
 
-// StoredMembers is what this node has stored about the members. Its configuration is committed. startup.Data implements it.
+// StoredMembers reads the committed membership from this node's storage. startup.Data implements it.
 type StoredMembers interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	Members() raft.Configuration
@@ -69,7 +70,7 @@ type Caller interface {
 type Leader interface {
 	// Leading returns the current leader term, or nil if this node must not propose.
 	Leading() *lifecycle.LeaderTerm
-	// Explain replaces an unspecific error by its cause, if this node knows one.
+	// Explain replaces a generic error with a more specific cause, if one is known.
 	Explain(err error) error
 	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
@@ -85,8 +86,9 @@ type ReadBarrier interface {
 
 // Handover transfers leadership to another voter.
 type Handover interface {
-	// TransferToBest takes the healthiest voter.
+	// TransferToBest transfers leadership to the healthiest voter.
 	TransferToBest(ctx context.Context) error
-	// TransferOnRequest takes the named voter, or the healthiest if name is empty. It refuses a less healthy one.
+	// TransferOnRequest transfers leadership to the named voter, or to the healthiest one if name is empty. It refuses a voter
+	// that is less healthy than this node.
 	TransferOnRequest(ctx context.Context, name string) error
 }

@@ -1,7 +1,7 @@
 package membership
 
-// This file sends hellos. A hello is a call outside Raft that works between any two nodes, members or not. Its reply says whether
-// the other node has data, and which voters it knows.
+// This file sends hellos. A hello is a call outside Raft that works between any two nodes, members or not. The reply states
+// whether the other node has data, and lists the voters that it knows.
 
 import (
 	"context"
@@ -18,14 +18,14 @@ import (
 // maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
 const maxFindLeaderBackoff = 10 * time.Second
 
-// KnownNodes asks the nodes that this node knows, and learns of others from their answers. startup.Others implements it.
+// KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Others implements it.
 type KnownNodes interface {
 	KnownPeers() []peerrpc.Peer
-	// AskKnown sends a hello to all known nodes, and remembers the voters that they name.
+	// AskKnown sends a hello to all known nodes, and remembers the voters listed in their replies.
 	AskKnown(ctx context.Context, greet startup.Greeting) []startup.Answer
-	// AskViews asks each peer how it sees the cluster, and whether this node is a member.
+	// AskViews queries each peer for its view of the cluster, including whether this node is a member.
 	AskViews(ctx context.Context, peers []peerrpc.Peer, greet startup.Greeting) []startup.View
-	// ForgetTold forgets the nodes that were learned from answers.
+	// ForgetTold forgets the nodes that were discovered from replies.
 	ForgetTold()
 }
 
@@ -35,8 +35,8 @@ type Discovery struct {
 
 	Life     *lifecycle.Lifetime
 	Raft     Raft
-	HasRun   func() (bool, error) // reports whether this node's cluster has ever run
-	CaughtUp func() bool          // reports whether this node has applied what a leader had committed a moment ago
+	HasRun   func() (bool, error) // reports whether this node has data from a running cluster
+	CaughtUp func() bool          // reports whether this node has applied the leader's recent commits
 	Others   KnownNodes
 	Reports  *report.Table
 	Self     *Self
@@ -59,7 +59,8 @@ func (d *Discovery) FindLeader() {
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case startup.IsMember(d.Raft.Members(), leader):
-			// A node that is catching up passes through old configurations, and the next one may lack the leader.
+			// A node that is catching up replays old configurations, and the next one may not include the leader. So keep the
+			// discovered nodes until it has caught up.
 			if d.CaughtUp() {
 				d.Others.ForgetTold()
 			}
@@ -77,7 +78,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 
 	var sayRemoved, sayMember int
 	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
-		if !view.HasRun || !slices.Contains(voters, view.Name) { // only voters that have data count
+		if !view.HasRun || !slices.Contains(voters, view.Name) { // ignore nonvoters and voters without data
 			continue
 		}
 		if view.NotMember {
@@ -87,8 +88,8 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 		}
 	}
 
-	// A majority proves the removal. Short of that, one voter that lists this node is enough to withdraw an earlier finding
-	// of removal. If neither is the case, as when nobody answers, the earlier finding stands.
+	// A majority proves the removal. Otherwise, one voter that lists this node as a member clears a previously recorded removal.
+	// In all other cases, such as when no voter responds, the recorded value is unchanged.
 	if sayRemoved >= len(voters)/2+1 {
 		d.Self.RecordRemoval(true)
 	} else if sayMember > 0 {
@@ -129,7 +130,7 @@ func (d *Discovery) silentNodes() []string {
 	}
 	leader := d.Raft.LeaderName()
 	if leader != "" && leader != d.Name {
-		return nil // a follower leaves it to its leader
+		return nil // followers do not announce; their leader does
 	}
 
 	reports := d.Reports.All()

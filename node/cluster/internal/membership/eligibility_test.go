@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A member can get a vote if it is no replica, has reported within MaxSilence, and has applied the Raft configuration.
+// A member can be promoted if it is not a replica, has reported within MaxSilence, and has applied the latest Raft configuration.
 func TestIsPromotable(t *testing.T) {
 	t.Parallel()
 	const configIndex = 10
@@ -43,7 +43,7 @@ func TestFindBlocker(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
 		member, leader report.Report
-		want           wire.Ability // "": nothing blocks
+		want           wire.Ability // "" for no blocker
 	}{
 		{"the same settings", witnessed, witnessed, ""},
 		{"more settings than the leader", witnessed, plain, ""},

@@ -39,7 +39,7 @@ func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) err
 	return c.awaitJoined(ctx, peer.Name, replica)
 }
 
-// checkConfiguredAddress refuses an address that differs from the one in this node's settings. The settings take precedence over
+// checkConfiguredAddress rejects an address that differs from the one in this node's settings. The settings take precedence over
 // the Raft configuration, so the new address would have no effect.
 func (c *Changer) checkConfiguredAddress(name, address string) error {
 	i := slices.IndexFunc(c.Configured, func(p peerrpc.Peer) bool { return p.Name == name })
@@ -52,8 +52,8 @@ func (c *Changer) checkConfiguredAddress(name, address string) error {
 		name, c.Configured[i].Address, c.Name, address)
 }
 
-// checkMovable refuses to change a member's address while no majority answers at the old addresses. Only a leader can store
-// the new address, and none can be elected until the nodes find each other.
+// checkMovable refuses to change a member's address unless a majority is reachable at the old addresses. Only a leader can store
+// the new address, and no leader can be elected until the nodes reach each other.
 func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	oldAddress, known := c.Others.AddressOf(peer.Name)
 	moves := known && oldAddress != peer.Address
@@ -72,7 +72,6 @@ func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	return nil
 }
 
-// handleJoin carries out a join on the leader.
 func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 	if err := c.checkConfiguredAddress(request.Name, request.Address); err != nil {
 		return err
@@ -106,7 +105,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 	return nil
 }
 
-// rejoinVoter carries out a join for a node that is a voter already. At most, its address changes.
+// rejoinVoter handles a join request for a node that is already a voter. It changes only the voter's address, if that differs.
 func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Request) error {
 	if request.Replica {
 		return registry.Errorf(registry.Invalid, "node %s is a voter: remove it from the cluster first, "+

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// probeTimeout is how long a node that is to join may take to answer.
+// probeTimeout is how long a joining node may take to respond.
 const probeTimeout = 5 * time.Second
 
 // Prober examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
@@ -24,14 +24,14 @@ type Prober struct {
 	RecoveryRecord func() (*startup.RecoveryRecord, error)
 }
 
-// ping returns nil if the member answers.
+// ping returns nil if the member responds.
 func (p *Prober) ping(ctx context.Context, name string) error {
 	return peerrpc.Ping(ctx, p.Links, name)
 }
 
-// checkVoterHasData returns an error if a voter does not answer or has no data. It is for a join of a node that is a voter
-// already. An operator who replaces disks one by one runs such a join to learn that the node is back. If the join succeeded while
-// the node was still empty, the operator would go on to the next disk too early.
+// checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when an existing voter is joined again,
+// which an operator who replaces disks one by one does to confirm that the node is back. If that join succeeded while the node
+// was still empty, the operator would move on to the next disk too early.
 func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 	answer := p.Hello(ctx, peerrpc.Peer{Name: name})
 	switch {
@@ -43,8 +43,8 @@ func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 	return nil
 }
 
-// Probe checks, before the configuration is changed, that the node answers at the requested address and can be a member. A
-// wrong address would cut the node off.
+// Probe checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
+// address would make the node unreachable.
 func (p *Prober) Probe(ctx context.Context, request Request) error {
 	prober, ok := p.Links.(peerrpc.Prober)
 	if !ok {
@@ -74,7 +74,7 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 	return nil
 }
 
-// isFormerMember reports whether a disaster recovery left the named node behind, and it has not rejoined since.
+// isFormerMember reports whether the named node was dropped from the cluster by a disaster recovery, and has not rejoined since.
 func (p *Prober) isFormerMember(name string) bool {
 	recovery, err := p.RecoveryRecord()
 	if err != nil || recovery == nil {
@@ -101,7 +101,7 @@ func helloWithRetry(ctx context.Context, prober peerrpc.Prober, name, address st
 			err = peerrpc.Open(reply, &hello)
 			return hello, err
 		}
-		if lastErr == nil || ctx.Err() == nil { // an earlier error says more than the timeout
+		if lastErr == nil || ctx.Err() == nil { // prefer an earlier error to the final timeout
 			lastErr = err
 		}
 

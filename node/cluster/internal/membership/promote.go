@@ -33,7 +33,7 @@ func (p SafePromoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64,
 	return finishedFuture{fmt.Errorf("cannot promote node %s to voter: it is not a member any more", id)}
 }
 
-// finishedFuture is the raft.IndexFuture of a change that was refused or needless, and so never reached Raft.
+// finishedFuture is the raft.IndexFuture of a change that was rejected or unnecessary, and so never reached Raft.
 type finishedFuture struct{ err error }
 
 func (f finishedFuture) Error() error { return f.err }

@@ -15,7 +15,7 @@ import (
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		// Raft's timers keep the clock going, so synctest does not notice a test that waits for ever.
+		// Raft's timers keep the fake clock advancing, so synctest cannot detect that the test hangs.
 		hangs := time.AfterFunc(2*time.Minute, func() {
 			debug.SetTraceback("all")
 			panic(t.Name() + " hangs")

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awayAfter is the time without a leader after which a node counts as having been away.
+// awayAfter is how long a node must have had no contact with a leader for its removal to be logged as event.NodeRemovedAway.
 const awayAfter = 30 * time.Second
 
 // Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
 // them is cheap enough for every request. It is safe for concurrent use.
 type Self struct {
-	Name              string // of this node
+	Name              string // this node's name
 	Raft              Raft
 	RemovedByOwnState func() bool      // reports whether the committed configuration excludes this node
 	LastContact       func() time.Time // returns when this node last heard from a leader
@@ -39,8 +39,8 @@ func (s *Self) UpdateSoleVoter(hasLed bool) {
 // IsRemoved reports whether this node is no longer a member.
 func (s *Self) IsRemoved() bool { return s.removed.Load() }
 
-// UpdateRemoved updates IsRemoved. This node counts as removed if other nodes say so, or if it has no leader and its own
-// state says so.
+// UpdateRemoved recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
+// own committed configuration excludes it.
 func (s *Self) UpdateRemoved() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)
@@ -49,14 +49,14 @@ func (s *Self) UpdateRemoved() {
 	s.removed.Store(s.Raft.LeaderName() == "" && s.RemovedByOwnState())
 }
 
-// RecordRemoval records whether other nodes say that this node was removed. It logs the removal when it is new.
+// RecordRemoval records whether other nodes report that this node was removed. It logs a removal once.
 func (s *Self) RecordRemoval(removed bool) {
 	wasRemoved := s.reportedRemoved.Swap(removed)
 	if !removed || wasRemoved {
 		return
 	}
 
-	// The cluster removes only silent nodes by itself. So an operator has asked for the removal of a node that had contact.
+	// Automatic removal affects only unreachable nodes. So if this node had recent contact with a leader, an operator removed it.
 	kind := event.NodeRemoved
 	if time.Since(s.LastContact()) > awayAfter {
 		kind = event.NodeRemovedAway

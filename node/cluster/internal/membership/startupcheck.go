@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrRolledBack is the error of a node whose data are an older copy of its own. The node has to be opened again; it then asks
-// the leader for admission (Changer.Admit).
+// ErrRolledBack means that the node's data directory was replaced by an older copy. The node must be reopened, and then requests
+// admission from the leader (Changer.Admit).
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
-// CheckedData are the data that the StartupCheck verifies. startup.Data implements it.
+// StoredData is the node's stored data, as StartupCheck reads and updates it. startup.Data implements it.
 type CheckedData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	// Registry returns the ID of the registry that the data belong to, or nil.
@@ -44,21 +44,22 @@ type CheckedData interface {
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
 type StartupCheck struct {
 	Settings
-	Dir string // this node's data directory, for messages
+	Dir string // this node's data directory, shown in messages
 
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 	Data     CheckedData
-	AskKnown func(context.Context, startup.Greeting) []startup.Answer // greets all known nodes
+	AskKnown func(context.Context, startup.Greeting) []startup.Answer // sends a hello to all known nodes
 	Hello    startup.Greeting
 	Admit    func(ctx context.Context, name string) (startup.AdmitReply, error)
 
-	// BehindBackups waits until the node is compared with its backups, and reports whether they contradict its data.
+	// BehindBackups waits until the node's data have been compared with its backups, and reports whether the backups contradict
+	// the data.
 	BehindBackups func() bool
 }
 
-// Run asks the other nodes until a majority has answered, and reports whether the check has passed. It returns false if the
-// node closes, or if the data are wrong; in that case it fails the node.
+// Run polls the other nodes until a majority has responded, and reports whether the check passed. It returns false if the node
+// closes. If the data are wrong, it fails the node and returns false.
 func (s *StartupCheck) Run() (passed bool) {
 	timeout := s.ElectionTimeout
 	for {
@@ -75,7 +76,8 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// A demotion that the other voters cannot commit would keep this node from voting even after an overrule.
+		// A node that is behind its backups requests its own demotion only if the other voters are a majority without it. A
+		// demotion that cannot be committed would keep it from voting even after an operator has overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {
@@ -91,8 +93,8 @@ func (s *StartupCheck) Run() (passed bool) {
 	}
 }
 
-// checkOnce sends a hello to all known nodes, and waits until all have answered or the timeout is over. It returns the answers
-// from this registry, or an error if they show that this node's data are wrong.
+// checkOnce sends a hello to all known nodes, and waits for their replies until the timeout. It returns the replies from this
+// registry's nodes, or an error if they show that this node's data are wrong.
 func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error) {
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
@@ -111,8 +113,9 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error
 	return answers, nil
 }
 
-// requestAdmission is for a node that is behind its backups. It returns ErrRolledBack once a leader has taken the node's vote, and nil
-// if none has. Until then the data are not marked as rolled back, because the files may be a drill's, and an operator can overrule them.
+// requestAdmission asks the leader to demote this node, which is behind its backups. It returns ErrRolledBack once a leader has
+// done so, and nil otherwise. The data are not marked as rolled back before that, because the backup files may come from a test
+// copy of the node, and an operator can overrule them.
 func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {
@@ -130,9 +133,9 @@ func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
 	return nil
 }
 
-// markRolledBack handles an answer which shows that this node once had newer data. It returns the error to fail with.
+// markRolledBack handles a reply that shows that this node once had newer data. It returns the error with which the node fails.
 func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
-	// The only voter has no leader that could readmit it.
+	// A sole voter has no other leader that could readmit it.
 	if startup.SoleVoter(s.Raft.Members(), s.Name) {
 		return registry.Errorf(registry.Invalid,
 			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
@@ -152,8 +155,8 @@ func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
 	return ErrRolledBack
 }
 
-// dropForeign removes the answers of nodes whose data belong to another registry than ownRegistry. If a majority of the voters
-// is among them, this node's data are the wrong ones, and it returns an error.
+// dropForeign removes the replies from nodes whose data do not belong to ownRegistry. If those nodes include a majority of the
+// voters, this node has the wrong data, and dropForeign returns an error.
 func (s *StartupCheck) dropForeign(answers []startup.Answer, ownRegistry []byte, voters []string) ([]startup.Answer, error) {
 	var kept []startup.Answer
 	var foreign []string
@@ -183,8 +186,8 @@ func (s *StartupCheck) dropForeign(answers []startup.Answer, ownRegistry []byte,
 	return kept, nil
 }
 
-// latestVoters returns the voters of the latest configuration that this node or any answer knows. Other nodes may have joined
-// while this node was down. ownVoters and ownIndex describe this node's configuration.
+// latestVoters returns the voters of the newest Raft configuration, whether that is this node's own (ownVoters, ownIndex) or one
+// from a reply. Other nodes may have joined while this node was down.
 func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer) []string {
 	voters := ownVoters
 	latest := ownIndex
@@ -203,8 +206,8 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer)
 	return voters
 }
 
-// majorityAnswered reports whether node self and the nodes that answered are a majority of the voters. A node without data,
-// or with rolled-back data, does not count: it does not remember the high-water marks.
+// majorityAnswered reports whether node self and the nodes that replied are a majority of the voters. It ignores nodes with no
+// data or rolled-back data, because they do not remember how far this node had applied the Raft log.
 func majorityAnswered(self string, voters []string, answers []startup.Answer) bool {
 	count := 0
 	if slices.Contains(voters, self) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Only voters decide which registry a node's data belong to. Replicas with the data of another registry are left out,
-// however many there are.
+// Only voters decide which registry a node's data belong to. Replicas with another registry's data are ignored, however many
+// there are.
 func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 	t.Parallel()
 	own := []byte("this registry")
@@ -26,9 +26,9 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 	}
 }
 
-// A starting node needs answers from a majority of the voters, itself included. n1 knows of three voters, so one answer
-// is enough, if it comes from a voter with intact data. If that answer has a newer configuration (Changed is its index),
-// the voters of that one count instead.
+// A starting node needs replies from a majority of the voters, itself included. n1 knows of three voters, so one reply from a
+// voter with intact data is enough. If that reply carries a newer configuration (one with a higher index), the majority is
+// computed over the new voters.
 func TestMajorityAnswered(t *testing.T) {
 	t.Parallel()
 	const ownConfigIndex = 5

@@ -1,9 +1,9 @@
 package membership
 
-// This file guards upgrades of the cluster version, which says which commands the leader may propose.
+// This file guards upgrades of the cluster version, which determines the commands that the leader may propose.
 //
-// From state.VersionWithLog on, every node keeps a Merkle log over its journal (the list of accepted writes). A node builds that
-// log in the background before the upgrade. The journal entries that it has not added yet are called unlogged.
+// From state.VersionWithLog on, every node keeps a Merkle tree over the registry's log, and builds that tree in the background
+// before the upgrade. Log entries that are not in the tree yet are called unlogged.
 
 import (
 	"time"
@@ -16,15 +16,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxUnlogged is how many journal entries a node may still have to add to its Merkle log when the cluster version is raised.
-// Adding that many takes a fraction of a second.
+// maxUnlogged is how many log entries may still be missing from a node's Merkle tree when the cluster version is raised. Adding
+// that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckClusterVersion returns nil if the leader may raise the cluster version. ownUnlogged is the number of the leader's own
-// unlogged entries; the other members state theirs in their reports.
+// CheckClusterVersion returns nil if the leader may raise the cluster version. ownUnlogged is the number of log entries that are
+// missing from the leader's Merkle tree; the other members send that number in their reports.
 //
-// Every member must have reported recently that its release supports the version. A member that does not would stop at the
-// first command of that version.
+// Every member must have reported recently that its release supports the version. Otherwise the member would stop at the first
+// command of that version.
 func CheckClusterVersion(
 	clusterVersion uint32, leader string, ownUnlogged uint64,
 	members raft.Configuration, reports map[string]report.Received, now time.Time,
@@ -55,8 +55,8 @@ func CheckClusterVersion(
 	return nil
 }
 
-// checkUnlogged refuses a cluster version that uses the Merkle log while a node is still building that log from its journal. The
-// node would apply nothing else until it has finished.
+// checkUnlogged rejects a cluster version that needs the log's Merkle tree while a node is still building that tree. The node
+// could apply nothing else until it has finished.
 func checkUnlogged(clusterVersion uint32, name string, unlogged uint64) error {
 	if clusterVersion < state.VersionWithLog || unlogged <= maxUnlogged {
 		return nil

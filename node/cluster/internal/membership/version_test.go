@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The cluster version may be raised only if every member, even a nonvoter, has recently
-// reported that it supports the new one. For state.VersionWithLog, each node must also have nearly built its Merkle log: at
-// most maxUnlogged writes may be missing from it.
+// The cluster version may be raised only if every member, even a nonvoter, has recently reported that it supports the new
+// version. For state.VersionWithLog, each node must also have nearly built the log's Merkle tree: at most maxUnlogged entries may
+// be missing.
 func TestCheckClusterVersion(t *testing.T) {
 	t.Parallel()
 	const version = state.VersionWithLog
 	now := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "leader"}, {ID: "other", Suffrage: raft.Nonvoter}}}
 
-	// reported returns the other member's report: its highest cluster version, its missing writes, and the report's age.
+	// reported builds the other member's status report.
 	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.Received {
 		r := report.Report{MaxClusterVersion: maxClusterVersion, Unlogged: unlogged}
 		return map[string]report.Received{"other": {Report: r, At: now.Add(-age)}}

@@ -1,11 +1,10 @@
 package publish
 
-// This file has the check that a new leader makes before it signs its first checkpoint. A checkpoint is the signed size and root
-// hash of the registry's Merkle log, and witnesses are external servers that cosign checkpoints.
+// This file implements the check that a new leader makes before it signs its first checkpoint.
 //
 // If all disks of the registry were rolled back, no node would know that a longer log was signed before, and the leader would
-// sign a fork. So the leader first consults the witnesses: it asks them for the latest checkpoint that they have cosigned. A
-// witness that knows a checkpoint which this log lacks raises an objection, and nothing is signed while the objection stands.
+// sign a fork. So the leader first consults the witnesses: it requests the latest checkpoint that each has cosigned. If that
+// checkpoint is not part of this log, the witness's reply is an objection, and nothing is signed while an objection is active.
 
 import (
 	"context"
@@ -23,19 +22,20 @@ import (
 
 const errUnconfirmed publicError = "the leader is waiting for a quorum of witnesses and auditors"
 
-// consult returns nil if the checkpoint may be signed: a quorum of witnesses was consulted in this term, and no objection stands.
+// consult returns nil if the checkpoint may be signed: a quorum of witnesses was queried in this term, and none disputes the log.
 // key is the public key with which this node would sign.
 func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
 	}
 
-	// The witness client holds the objections that it has received in memory. Store them before updateClient may replace it.
+	// The witness client keeps received objections only in memory. Persist them first, because updateClient may replace the
+	// client.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
 	}
 	c.updateClient(term)
-	if c.client == nil || c.consulted { // there are no witnesses, or they have answered in this term already
+	if c.client == nil || c.consulted { // no witnesses, or already consulted in this term
 		return nil
 	}
 
@@ -47,8 +47,8 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		c.term = term
 		c.inheritedExact = false
 	}
-	// Inherited is the largest size that an earlier leader can have signed; a witness that reports more is objecting. It
-	// starts as an upper bound, and is lowered to the exact size as soon as the voters can tell what they have signed.
+	// MaxSignedSize is the largest log size that an earlier leader can have signed; a witness that reports a larger size disputes
+	// the log. It starts as an upper bound, and is lowered to the exact size once the voters can report what they have signed.
 	if !c.inheritedExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.Inherited = min(c.consultation.Inherited, size)
@@ -61,7 +61,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	defer cancel()
 	consultErr := c.client.Consult(waitCtx, c.consultation)
 
-	// An objection is stored even if the consultation failed, and is the more useful error.
+	// Store any objection even if the consultation failed, and return it in preference to consultErr.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
 	}
@@ -149,8 +149,8 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		c.consultation.Keys = append(c.consultation.Keys, last.Key)
 	}
 
-	// A witness reveals the size that it knows only in reply to a checkpoint that is signed with the current key. If the last
-	// published checkpoint has another key, or there is none, sign the checkpoint of size 0, which contradicts no log.
+	// A witness reveals its latest size only in reply to a checkpoint that is signed with the current key. If no published
+	// checkpoint has that key, sign a checkpoint of size 0, which cannot contradict any log.
 	var err error
 	if last.Key != key {
 		c.consultation.Empty, err = c.LogSigner.SignEmpty(first.Origin)
@@ -158,10 +158,10 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 	return err
 }
 
-// mayEndInSeal reports whether the log, cut to size leaves, ends in a seal. A seal is the leaf that closes a batch of entries.
-// Checkpoints are signed only at seals, so any other size was never signed. If the leaf cannot be read, the result is true.
+// mayEndInSeal reports whether the log, truncated to size leaves, ends in a seal. Checkpoints are signed only at seals, so any
+// other size was never signed. If the leaf cannot be read, the result is true.
 func mayEndInSeal(log state.Log, size int64) bool {
-	const tileWidth = 256 // the leaves are stored in tiles of this many
+	const tileWidth = 256 // leaves per tile
 	last := size - 1
 	tile, err := log.PendingTile(merkle.Tile{Level: merkle.Entries, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
 	if err != nil {

@@ -1,8 +1,7 @@
 package publish
 
-// This file collects cosignatures for checkpoints. A checkpoint is the signed size and root hash of the registry's Merkle log.
-// The leader makes one for each seal, which is the leaf that closes a batch of new journal entries (the accepted writes).
-// Witnesses are external servers that cosign a checkpoint if it extends the ones that they have seen, and otherwise object.
+// This file collects the witnesses' cosignatures for checkpoints. The leader makes one checkpoint for each seal. A witness
+// cosigns it if it extends the checkpoints that the witness has seen, and otherwise objects.
 
 import (
 	"context"
@@ -25,8 +24,8 @@ const (
 	// consultTimeout is how long one attempt to consult the witnesses may take.
 	consultTimeout = 10 * time.Second
 
-	// minWitnessWait is the least time that the witnesses get. Without it, a busy registry would move on to the next seal
-	// before a distant witness has answered.
+	// minWitnessWait is the minimum time to wait for the witnesses. Without it, a busy registry would move on to the next seal
+	// before a distant witness has responded.
 	minWitnessWait = 3 * time.Second
 
 	// abortCheckInterval is how often a wait for the witnesses checks whether it should end early.
@@ -39,9 +38,9 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Cosigner gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
-// Only the Sealer's goroutine uses a Cosigner. The exceptions are Unwitnessed and Failure, which any goroutine may call.
+// Only the Sealer's goroutine uses a Cosigner. The exceptions are UnwitnessedCount and Failure, which any goroutine may call.
 type Cosigner struct {
-	Name          string // of this node
+	Name          string // this node's name
 	LogSigner     *logsigner.Signer
 	Witnesses     WitnessFunc   // nil if none are configured
 	Zone          ZoneFunc      // nil if the node follows no root zone (the signed list of all registries)
@@ -57,22 +56,22 @@ type Cosigner struct {
 	Leader           Leader
 
 	trust  *proof.Trust
-	client *logsigner.Witnesses // for the witnesses in trust; nil if there are none
+	client *logsigner.Witnesses // client for the witnesses in trust; nil if there are none
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
-	term           *lifecycle.LeaderTerm // for which consultation was prepared; nil before that
+	term           *lifecycle.LeaderTerm // the term that consultation was prepared for, or nil
 	consultation   logsigner.Consultation
-	inheritedExact bool // consultation.Inherited, the largest size that earlier leaders signed, is exact and not an upper bound
-	consulted      bool // a quorum of witnesses has answered
+	inheritedExact bool // consultation.MaxSignedSize is exact rather than an upper bound
+	consulted      bool // a quorum of witnesses has responded
 
-	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
-	lacksQuorum  bool      // the last checkpoint that this node has collected lacks a quorum
+	waitingSince time.Time // start of the wait for a cosignature quorum; zero if not waiting
+	lacksQuorum  bool      // this node's last checkpoint got too few cosignatures
 	unwitnessed  atomic.Uint64
-	lastClient   atomic.Pointer[logsigner.Witnesses] // client, for other goroutines
+	lastClient   atomic.Pointer[logsigner.Witnesses] // copy of client that other goroutines may read
 }
 
-// Failure returns why the named witness has failed this leader's last request. It is nil on a node that does not lead.
+// Failure returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
 func (c *Cosigner) Failure(witness string) error {
 	client := c.lastClient.Load()
 	if client == nil || c.Leader.Leading() == nil {
@@ -91,9 +90,9 @@ func (c *Cosigner) close() {
 	}
 }
 
-// collect asks the witnesses to cosign a signed checkpoint, and returns its note (its signed text) with the cosignatures. If
-// there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects, collect returns
-// an error.
+// collect requests the witnesses' cosignatures for a signed checkpoint, and returns the signed note with the cosignatures
+// appended. If there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects,
+// collect returns an error.
 func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	if c.client == nil {
 		return checkpoint.Note, nil
@@ -121,7 +120,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 
-	// An operator can overrule a witness's objection. Once that witness has cosigned again, its next objection counts again.
+	// An operator's decision to overrule a witness expires once that witness cosigns again, so its next objection stops signing.
 	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
@@ -131,7 +130,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	}
 
 	switch {
-	case quorum && c.lacksQuorum && !lackedQuorum: // logged once, because such checkpoints can follow each other quickly
+	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of a run of such checkpoints
 		const what = "the root zone's witnesses and auditors do not cosign: checkpoints are published with only the quorum " +
 			"of the setting 'witnesses', and clients of the zone refuse all proofs"
 		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)
@@ -144,12 +143,12 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	return cosigned, nil
 }
 
-// hasRecovered reports whether the last checkpoint lacks a quorum that the next one would get.
+// hasRecovered reports whether the last checkpoint lacks a cosignature quorum, but enough witnesses are working again.
 func (c *Cosigner) hasRecovered() bool {
 	return c.lacksQuorum && c.client != nil && c.client.QuorumWorks()
 }
 
-// checkObjections stores what the witnesses have objected in this term, and returns an error while any objection stands.
+// checkObjections stores the witnesses' objections from this term, and returns an error while any objection is active.
 func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTerm, origin string) error {
 	var received []logsigner.Objection
 	if c.client != nil && c.term == term {
@@ -166,7 +165,7 @@ func (c *Cosigner) waitContext(
 ) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 
-	// The goroutine must not read these fields, which updateClient replaces.
+	// Copy these fields for the goroutine, because updateClient replaces them.
 	client := c.client
 	trust := c.trust
 
@@ -176,13 +175,13 @@ func (c *Cosigner) waitContext(
 		started := time.Now()
 		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
 			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
-			unsealedLimit := uint64(checkpoint.Size) + c.MaxUnsealed // a position in the journal
+			unsealedLimit := uint64(checkpoint.Size) + c.MaxUnsealed // a log position
 			if waitedEnough && c.State.NextPosition() >= unsealedLimit {
 				return
 			}
 
-			// An objection ends the wait for cosignatures. It does not end the consultation, which comes before the signature:
-			// the witness may still present the conflicting checkpoint, and so prove its objection.
+			// An objection ends the wait for cosignatures. Before signing, keep waiting instead: the witness may still send the
+			// conflicting checkpoint, which would prove its objection.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.Active(checkpoint.Origin, client.Objections()...)) > 0 {
 				return

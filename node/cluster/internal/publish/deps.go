@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Raft is what this package reads from Raft.
+// Raft is the read-only part of Raft that this package uses.
 type Raft interface {
 	Members() raft.Configuration
 }
@@ -36,9 +36,9 @@ type Leader interface {
 
 // Writer proposes commands through the same queue as clients' writes.
 type Writer interface {
-	// CheckWritable returns an error if nothing can be proposed now. term may be nil, which is such an error.
+	// CheckWritable returns an error if nothing can be proposed now, including when term is nil.
 	CheckWritable(term *lifecycle.LeaderTerm) error
-	// Propose waits until the command is applied. The error includes a refusal by the state.
+	// Propose waits until the command is applied. It also returns an error if the state machine rejects the command.
 	Propose(ctx context.Context, term *lifecycle.LeaderTerm, proposal state.Proposal) error
 	// CheckSpace returns an error if the disk is nearly full.
 	CheckSpace() error

@@ -1,9 +1,9 @@
-// Package publish makes the signed checkpoints of the registry's transparency log. In this package, "the log" is
-// that Merkle log and not the Raft log.
+// Package publish makes the signed checkpoints of the registry's transparency log. In this package, "the log" is that Merkle log
+// and not the Raft log.
 //
 // On the leader, one goroutine repeats these steps:
 //
-//  1. Sealer proposes a seal: an entry that ends a batch of the journal, and so fixes the log's size and root hash.
+//  1. Sealer proposes a seal: a leaf that ends a batch of log entries, and so fixes the log's size and root hash.
 //  2. RootCheck confirms that root hash with a majority of the voters.
 //  3. Cosigner asks the external witnesses, once per term, whether they have seen a longer or different log.
 //  4. Signer signs the checkpoint.

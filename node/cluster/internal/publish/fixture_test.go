@@ -18,17 +18,17 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// testNode is node "a", the leader of the voters a, b and c. Its state and log signer are real. It stands in for Raft and for the
-// other voters itself, so that a test can produce replies and races that a real cluster seldom shows.
+// testNode is node "a", the leader of the voters a, b and c. Its state and log signer are real. It also fakes Raft and the other
+// voters, so that a test can produce replies and races that are rare in a real cluster.
 type testNode struct {
 	*Publisher
 	t *testing.T
 
 	term        *lifecycle.LeaderTerm // nil if the node does not lead
-	configIndex uint64                // of the Raft configuration
-	replies     map[string]RootReply  // by voter; a voter without a reply is down
+	configIndex uint64                // index of the current Raft configuration
+	replies     map[string]RootReply  // keyed by voter; a voter without an entry is down
 	quarantined error
-	next        proof.Checkpoint // of the latest seal
+	next        proof.Checkpoint // checkpoint of the latest seal
 }
 
 // newTestNode returns a leader with one unpublished seal, on which all voters agree. It has no witnesses.
@@ -40,7 +40,7 @@ func newTestNode(t *testing.T) *testNode {
 	return n
 }
 
-// newEmptyNode returns a leader with an empty journal, at a cluster version without seals.
+// newEmptyNode returns a leader with an empty log, at a cluster version without seals.
 func newEmptyNode(t *testing.T) *testNode {
 	store, err := state.Open(t.TempDir(), state.Options{CacheBytes: 1 << 20})
 	noError(t, err)
@@ -114,9 +114,9 @@ func (n *testNode) createPassport() {
 	n.apply(proposal)
 }
 
-// seal appends a seal to the log, and lets the other voters report the same root hash.
+// seal appends a seal to the log, and makes the other voters report the same root hash.
 func (n *testNode) seal() {
-	n.Life.Wait() // for late calls, which read n.replies
+	n.Life.Wait() // wait for outstanding calls, which read n.replies
 	n.apply(state.SealProposal())
 	n.next, _ = n.State.Log().Unpublished(n.LogSigner.Host)
 

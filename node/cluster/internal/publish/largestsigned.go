@@ -18,49 +18,49 @@ import (
 // FoundingIndex is the Raft index of a cluster's first configuration.
 const FoundingIndex = 1
 
-// largestSigned asks all voters for the largest checkpoint that they have signed in an epoch of the log. A new epoch begins when
-// the registry is restored or recovered. known is false unless the answers are certain to be complete.
+// largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. known is false unless
+// the replies are certain to be complete.
 //
 // The current voters may not be the only nodes that have signed: a signer may since have been removed, or have lost its disk and
-// rejoined. Both events change the Raft configuration. So the answers are complete in two cases. Either the configuration has
+// rejoined. Both events change the Raft configuration. So the replies are complete in two cases. Either the configuration has
 // never changed, or some voter has signed under the current configuration: the log only grows, so that checkpoint is at least as
 // large as any that was signed before the change.
-func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64, known bool) {
+func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int64, known bool) {
 	if published := c.State.Log().Published(); published != nil {
 		size = published.Size
 	}
 	if c.Others.Alone() {
-		return max(size, c.LogSigner.Signed(epoch)), true
+		return max(size, c.LogSigner.Signed(timeline)), true
 	}
 
 	servers, configIndex := c.CommittedMembers()
 	voters := startup.VotersAmong(raft.Configuration{Servers: servers})
 
 	allAnswered := true
-	complete := configIndex == FoundingIndex // the first case above
+	complete := configIndex == FoundingIndex // the configuration has never changed
 	for _, last := range c.askLastSigned(ctx, voters) {
 		if last == nil {
 			allAnswered = false
 			continue
 		}
-		if last.Epoch != epoch {
+		if last.Epoch != timeline {
 			continue
 		}
 
 		size = max(size, last.Size)
-		// last.Members is the index of the configuration under which the voter signed, or 0 if that is unknown.
+		// last.ConfigIndex is the index of the configuration under which the voter signed, or 0 if that is unknown.
 		if configIndex > 0 && last.Members == configIndex {
-			complete = true // the second case above
+			complete = true // signed under the current configuration
 		}
 	}
 
-	// A change of the configuration during the calls makes the answers incomplete again.
+	// If the configuration changed during the calls, the replies may be incomplete.
 	_, configIndexNow := c.CommittedMembers()
 	return size, allAnswered && complete && configIndexNow == configIndex
 }
 
-// askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if
-// the node did not answer, or cannot tell.
+// askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if the
+// node did not respond, or does not know its last checkpoint.
 func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsigner.Last {
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()

@@ -8,15 +8,15 @@ import (
 	"github.com/dcann/dcann/node/logsigner"
 )
 
-// A new leader asks the voters for the largest checkpoint that any node has signed. If it trusted an incomplete answer, it would
-// take an honest witness's larger checkpoint for a sign of a rollback.
+// A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
+// mistake an honest witness's larger checkpoint for evidence of a rollback.
 func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
-	const epoch = 2
+	const timeline = 2
 	n := newTestNode(t)
 
-	// In every case voter b has signed size 5 under the founding configuration. The size counts as known if all voters
-	// answer, and the members have not changed since the founding or since a signature in this epoch. Last.Members is the
-	// index of the Raft configuration at the time of signing, and configIndex is that of the current one.
+	// In every case, voter b has signed size 5 under the founding configuration. The size is known if all voters reply, and the
+	// membership has not changed since the founding or since a signature in this timeline. configIndex is the index of the
+	// current Raft configuration, and each reply carries the index at the time of signing.
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
@@ -26,25 +26,25 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 	}{
 		{name: "founding members", configIndex: FoundingIndex, c: &logsigner.Last{}, wantSize: 5, wantKnown: true},
 		{name: "a voter is down", configIndex: FoundingIndex, wantSize: 5},
-		{name: "members changed since", configIndex: 9, c: &logsigner.Last{Epoch: epoch, Size: 7, Members: 8}, wantSize: 7},
-		{name: "same members", configIndex: 9, c: &logsigner.Last{Epoch: epoch, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
-		{name: "earlier epoch", configIndex: 9, c: &logsigner.Last{Epoch: epoch - 1, Size: 7, Members: 9}, wantSize: 5},
-		{name: "unknown configuration", configIndex: 0, c: &logsigner.Last{Epoch: epoch, Size: 7}, wantSize: 7},
+		{name: "members changed since", configIndex: 9, c: &logsigner.Last{Epoch: timeline, Size: 7, Members: 8}, wantSize: 7},
+		{name: "same members", configIndex: 9, c: &logsigner.Last{Epoch: timeline, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
+		{name: "earlier epoch", configIndex: 9, c: &logsigner.Last{Epoch: timeline - 1, Size: 7, Members: 9}, wantSize: 5},
+		{name: "unknown configuration", configIndex: 0, c: &logsigner.Last{Epoch: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{Epoch: epoch, Size: 5, Members: FoundingIndex}}}
+		n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{Epoch: timeline, Size: 5, Members: FoundingIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootReply{Signed: tc.c}
 		}
 
-		size, known := n.Cosigner.largestSigned(t.Context(), epoch)
+		size, known := n.Cosigner.largestSigned(t.Context(), timeline)
 		if size != tc.wantSize || known != tc.wantKnown {
 			t.Errorf("%s: got size %d, known %t; want %d, %t", tc.name, size, known, tc.wantSize, tc.wantKnown)
 		}
 	}
 }
 
-// All voters answer, but each look at the members finds a newer configuration, so a voter may have been missed.
+// All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
 func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 	n := newTestNode(t)
 	n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{}}, "c": {Signed: &logsigner.Last{}}}
@@ -59,7 +59,7 @@ func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 	}
 }
 
-// A node reports its last signed checkpoint only when it neither leads nor signs. Otherwise the answer could be outdated.
+// A node reports its last signed checkpoint only when it is neither leading nor signing. Otherwise the reply could be outdated.
 func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())

@@ -10,12 +10,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Objections stops the signing of the registry's Merkle log while a witness objects to it. Witnesses are external servers that
-// cosign the log's checkpoints (its signed size and root hash). A witness objects by stating that it has cosigned a checkpoint
-// which this log lacks, as happens when all of the registry's disks were rolled back.
+// Objections stops the signing of the registry's log while a witness objects to it. A witness objects by stating that it has
+// cosigned a checkpoint which this log lacks, as happens when all of the registry's disks were rolled back.
 //
 // An objection is proven if the witness has presented that checkpoint with the registry's own signature. An operator may overrule
-// an unproven one. An objection that is not overruled is said to stand.
+// an unproven objection. An objection is active until it is overruled.
 //
 // Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
 type Objections struct {
@@ -36,7 +35,7 @@ func (o *Objections) Active() []logsigner.Objection {
 	return o.Store.Active(o.origin())
 }
 
-// Overrule sets aside the unproven objection of a witness. The other voters learn of that before the next checkpoint is signed.
+// Overrule dismisses a witness's unproven objection. The decision reaches the other voters before the next checkpoint is signed.
 func (o *Objections) Overrule(witness string) error {
 	if o.Store == nil {
 		return registry.Errorf(registry.NotFound, "this node does not sign the registry's log: run the command on a voter")
@@ -44,15 +43,15 @@ func (o *Objections) Overrule(witness string) error {
 	return o.Store.Overrule(o.origin(), witness)
 }
 
-// check stores the objections that this node has received as the leader of term. It returns an error while any objection to
-// the log stands. origin is the name of the log.
+// check stores the objections that this node has received as the leader of term. It returns an error while any objection to the
+// log named origin is active.
 func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
 	combined := o.Store.Active(origin, received...)
 	stored := o.Store.Active(origin)
 	if len(combined) > len(stored) {
-		// There is a new objection. It counts only if this node still leads. Otherwise the checkpoint that this node lacks may
-		// be one that a newer leader has rightly signed.
+		// Accept a new objection only if this node still leads. Otherwise the disputed checkpoint may be a valid one from a newer
+		// leader.
 		if err := o.ConfirmLeadership(ctx); err != nil || o.Leader.Leading() != term {
 			return peerrpc.ErrNoLeader
 		}
@@ -83,7 +82,7 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 	if o.Store == nil {
 		return nil
 	}
-	_ = o.Store.Add(theirs...) // after a write error they stay in memory, and check reports the error when this node leads
+	_ = o.Store.Add(theirs...) // on a write error they stay in memory, and check reports it later
 	return o.Store.Of(o.origin())
 }
 

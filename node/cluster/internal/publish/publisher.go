@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// failureLogInterval is how often a lasting failure to publish is logged.
+// failureLogInterval is how often a persistent failure to publish is logged.
 const failureLogInterval = time.Minute
 
 // Publisher publishes checkpoints of the registry's Merkle log. A checkpoint is the log's signed size and root hash at a seal,
@@ -25,7 +25,7 @@ const failureLogInterval = time.Minute
 // Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
-	Timeout   time.Duration     // for proposing the checkpoint
+	Timeout   time.Duration     // limits the wait for the checkpoint's Raft proposal
 	Event     event.Reporter
 
 	Life             *lifecycle.Lifetime
@@ -45,7 +45,7 @@ type Publisher struct {
 // again later.
 func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) bool {
 	log := p.State.Log()
-	// Without a key there is nothing to retry. That is a failure only if the registry has published checkpoints before.
+	// Without a key there is nothing to retry. A missing key is a failure only if the registry has published checkpoints before.
 	if p.LogSigner == nil {
 		if log.Published() != nil {
 			p.logFailure(errNoKey)
@@ -64,7 +64,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 		return true
 	}
 
-	// Tell the operator only about unexpected errors. The ones caused by a change of leader or a shutdown pass by themselves.
+	// Log only unexpected errors. Errors from a leader change or a shutdown are transient.
 	stillLeading := p.Leader.Leading() == term && p.Life.Context().Err() == nil
 	if stillLeading && registry.KindOf(err) == registry.Internal {
 		p.logFailure(err)
@@ -94,7 +94,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err != nil {
 		return err
 	}
-	p.failure.Store(nil) // what has prevented the signature is over, and the wait for cosignatures can be long
+	p.failure.Store(nil) // signing works again; do not wait for the slow cosigning to say so
 
 	cosigned, err := p.Cosigner.collect(ctx, term, checkpoint)
 	if err != nil {
@@ -111,8 +111,8 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	return err
 }
 
-// sign returns the signed text of the checkpoint, if this node still leads. The log signer records with the signature under which
-// Raft configuration it was made, for later leaders (largestsigned.go).
+// sign returns the checkpoint's signed note, if this node still leads. The signer also records the current Raft configuration
+// index, which later leaders need (see largestsigned.go).
 func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	p.signing.Store(true)
 	defer p.signing.Store(false)

@@ -18,7 +18,7 @@ import (
 // hash for the same size, the leader's own state is wrong, and it quarantines itself.
 func TestSigningNeedsMajorityForRootHash(t *testing.T) {
 	for _, tc := range []struct {
-		b, c           string // the other voters
+		b, c           string // behaviour of the other two voters
 		wantSigned     bool
 		wantQuarantine bool
 	}{
@@ -82,7 +82,8 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 	n.wantSigned(false)
 }
 
-// A restore changes the log's name, so the policy's checkpoint keys no longer apply. Every voter says so, but none is unhealthy.
+// A restore changes the log's origin, so the policy's checkpoint keys stop matching. Every voter warns about that, but none
+// becomes unhealthy.
 func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
@@ -98,7 +99,8 @@ func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 	noError(t, n.Signer.Fault())
 }
 
-// Until a leader begins the new log, a restored node still has the ended one. A policy for that log's key would stop all proofs.
+// Until a leader begins the new log, a restored node still holds the ended log. The node must not advise allowing a key for the
+// ended log, because such a policy would stop all proofs.
 func TestRestoredNodeNamesNoKeyOfEndedLog(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
@@ -127,7 +129,8 @@ func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
 	n.wantSigned(true)
 }
 
-// The witness may have cosigned a newer leader's checkpoint. Storing that as an objection would stop a healthy log.
+// A deposed leader ignores objections: the witness may have cosigned a newer leader's checkpoint, and storing the objection would
+// stop a healthy log.
 func TestDeposedLeaderStoresNoObjection(t *testing.T) {
 	n := newTestNode(t)
 	objections := n.Cosigner.Objections

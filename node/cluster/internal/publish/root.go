@@ -1,7 +1,7 @@
 package publish
 
-// This file has both sides of peerrpc.MethodRoot. Before the leader signs a checkpoint (the size and root hash of the registry's
-// Merkle log), it compares that root hash with the other voters'. So a leader with a corrupt state never signs a wrong log.
+// This file implements both sides of peerrpc.MethodRoot. Before the leader signs a checkpoint, it compares the log's root hash
+// with the other voters, so that a leader with a corrupt state never signs a wrong log.
 
 import (
 	"context"
@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// applyTimeout is how long a voter may take to apply the entry that the leader asks about.
+	// applyTimeout is how long a voter may take to apply the Raft entry at RootRequest.Index.
 	applyTimeout = 10 * time.Second
 
-	// lateReplyTimeout is how long the remaining calls may continue after a majority has answered. They are not cancelled at
-	// once, because cancelling a call closes its connection.
+	// lateReplyTimeout is how long the remaining calls may continue after a majority has replied. They are not cancelled at once,
+	// because cancelling a call closes its connection.
 	lateReplyTimeout = time.Second
 )
 
@@ -43,25 +43,25 @@ type RootRequest struct {
 	WantSigned bool `cbor:"3,keyasint,omitempty"`
 }
 
-// RootReply answers a RootRequest.
+// RootReply is a voter's reply to a RootRequest.
 type RootReply struct {
 	Size       int64                 `cbor:"1,keyasint"`
 	Root       [32]byte              `cbor:"2,keyasint"`
 	Objections []logsigner.Objection `cbor:"3,keyasint,omitempty"`
 
-	// Signed is the last checkpoint that the voter has signed. It is nil if the voter cannot tell.
+	// Signed is the last checkpoint that the voter has signed, or nil if that is unknown.
 	Signed *logsigner.Last `cbor:"4,keyasint,omitempty"`
 }
 
-// HandleRoot answers the leader's RootRequest.
+// HandleRoot handles the leader's RootRequest on a voter.
 func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootReply, error) {
 	reply, err := p.RootCheck.answer(ctx, request)
 	if err != nil {
 		return RootReply{}, err
 	}
 
-	// The caller takes Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
-	// another one a moment later. So a node that may still sign leaves Signed nil, which means "cannot tell".
+	// The caller treats Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
+	// another one a moment later. So a node that may still sign leaves Signed nil, which means unknown.
 	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
 		reply.Signed = p.LogSigner.Last()
 	}
@@ -78,8 +78,8 @@ func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signi
 
 // RootCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
 type RootCheck struct {
-	Name    string        // of this node
-	Timeout time.Duration // for a majority to answer
+	Name    string        // this node's name
+	Timeout time.Duration // limits the wait for a majority's replies
 
 	Life       *lifecycle.Lifetime
 	Raft       Raft
@@ -87,7 +87,7 @@ type RootCheck struct {
 	Others     Caller
 	Objections *Objections
 	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
-	Quarantine func(reason error)                            // stops this node, whose state is wrong
+	Quarantine func(reason error)                            // stops this node because its state is corrupt
 }
 
 // answer returns this node's reply to a request, without RootReply.Signed.
@@ -103,14 +103,14 @@ func (r *RootCheck) answer(ctx context.Context, request RootRequest) (RootReply,
 	return RootReply{Size: size, Root: root, Objections: objections}, nil
 }
 
-// confirm returns nil once a majority of the voters has the checkpoint's root hash. If a majority has another one, this
-// node's state is wrong, and the node is quarantined.
+// confirm returns nil once a majority of the voters reports the checkpoint's root hash. If a majority reports a different hash,
+// this node's state is corrupt, and the node is quarantined.
 func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
 	index, _ := r.State.Applied()
-	ownObjections := r.Objections.exchange(nil) // stores its argument and returns this node's objections, so nil only reads
+	ownObjections := r.Objections.exchange(nil) // with nil, exchange only reads
 	request := RootRequest{Index: index, Objections: ownObjections}
 	voters := startup.VotersAmong(r.Raft.Members())
 

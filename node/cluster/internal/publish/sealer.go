@@ -1,8 +1,8 @@
 package publish
 
-// This file drives the registry's transparency log, a Merkle tree over the journal (the list of all accepted writes). "The log"
-// below is this tree and not the Raft log. The leader regularly proposes a seal: a command that adds the new journal entries to
-// the log and closes them with a leaf of its own. Publisher then signs the log's size and root hash at that seal.
+// This file drives the registry's transparency log. "The log" below is that log and not the Raft log. The leader regularly
+// proposes a seal: a command that adds the new log entries to the Merkle tree, followed by a seal leaf. Publisher then signs the
+// log's size and root hash at that seal.
 
 import (
 	"context"
@@ -18,23 +18,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// idleInterval is the longest time that the Sealer sleeps, and so the longest that a new leader takes to start sealing.
-// state.Store.SealDue decides how often the journal is sealed.
+// idleInterval is the Sealer's longest sleep, which bounds how long a new leader takes to start sealing. state.Store.SealDue
+// decides how often the log is sealed.
 const idleInterval = time.Second
 
-// resealAfter is how soon a checkpoint without a quorum is replaced, once its witnesses work again. Clients refuse all proofs
-// until then, and an idle registry would not seal for a minute.
+// resealAfter is how soon a checkpoint without a cosignature quorum is replaced, once the witnesses work again. Clients reject
+// all proofs until then, and an idle registry would otherwise wait a minute for its next seal.
 const resealAfter = 5 * time.Second
 
-// Sealer seals the journal while this node leads, and has each seal published.
+// Sealer seals the log while this node leads, and passes each seal to the Publisher.
 //
-// Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log from its
-// journal locally, in the background. So the first seal after an upgrade has little to add, and does not block writes for long.
+// Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log's Merkle tree locally, in the
+// background. So the first seal after an upgrade has little to add, and does not block writes for long.
 type Sealer struct {
 	Zone        ZoneFunc // nil if the node follows no root zone
 	Now         func() registry.Millis
 	IsSoleVoter func() bool
-	Timeout     time.Duration // for proposing a seal
+	Timeout     time.Duration // limits the wait for a seal's Raft proposal
 
 	Life      *lifecycle.Lifetime
 	State     *state.Store
@@ -46,8 +46,8 @@ type Sealer struct {
 
 	// Only the goroutine of Run uses these fields.
 	backfilling bool                 // the last backfill step left more to do
-	dryRunErr   error                // see dryRun
-	loggedZone  registry.ZoneVersion // the last version that logZone has finished with
+	dryRunErr   error                // the last result of dryRun's trial seal
+	loggedZone  registry.ZoneVersion // the last root zone version known to be in the log
 }
 
 // ZoneFunc returns the version of the root zone that this node has verified, or zero. The root zone is the signed list of all
@@ -61,8 +61,8 @@ func (s *Sealer) Run() {
 	defer cancel()
 
 	for {
-		// Subscribe before Step reads the journal, or an entry in between would be missed.
-		const wakeOnSeals = false // only a client's entry is a reason for another seal
+		// Subscribe before Step reads the log, or an entry in between would be missed.
+		const wakeOnSeals = false // only a client's write calls for another seal
 		grown := s.State.Grown(wakeOnSeals)
 		pause, wakeOnGrowth := s.Step(ctx)
 		if !wakeOnGrowth {
@@ -84,14 +84,15 @@ func (s *Sealer) Run() {
 	}
 }
 
-// Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new
-// journal entry should end the sleep early.
+// Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
+// entry should end the sleep early.
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
-	// The first entry may make a seal possible. Read this before SealDue, so that an entry in between still ends the sleep.
-	journalEmpty := s.State.NextPosition() == 0
+	// The log's first entry may enable seals. Check for an empty log before calling SealDue, so that an entry in between still
+	// ends the sleep.
+	logEmpty := s.State.NextPosition() == 0
 	if _, sealsEnabled := s.State.SealDue(); !sealsEnabled {
 		pause = s.backfill()
-		return pause, journalEmpty
+		return pause, logEmpty
 	}
 
 	term := s.Leader.Leading()
@@ -131,14 +132,14 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	return 0, true
 }
 
-// dryRun checks that a seal could be applied, if this node is the only voter. Other nodes stop when they find a damaged file,
-// but the only voter keeps running. If it committed a seal that needs this file, it would fail to apply the seal, and would fail
-// again at every start.
+// dryRun checks that a seal could be applied, if this node is the only voter. Unlike other nodes, a sole voter keeps running when
+// it finds a damaged file. If it committed a seal that needs that file, it would fail to apply the seal, now and at every
+// restart.
 func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil
 	}
-	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each try would read more entries
+	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each retry would read more entries
 		s.dryRunErr = s.State.TrySeal()
 	}
 
@@ -155,7 +156,7 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 		return
 	}
 
-	// A zone that does not list this log may belong to another network, and an entry for it could never be taken back.
+	// A zone that does not list this log may belong to another network, and a log entry for it could never be removed.
 	zone, admitted := s.Zone(published.Key)
 	if !admitted || zone == s.loggedZone {
 		return
@@ -170,7 +171,7 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	}
 }
 
-// backfill adds the next journal entries to the log, unless the disk is full or damaged. It returns how long to sleep.
+// backfill adds the next log entries to the Merkle tree, unless the disk is full or damaged. It returns how long to sleep.
 func (s *Sealer) backfill() time.Duration {
 	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.Damage() != nil {
 		return idleInterval
@@ -187,7 +188,7 @@ func (s *Sealer) backfill() time.Duration {
 		s.Life.Fail(err)
 	}
 	if err == nil && wasBackfilling {
-		_ = s.Machine.Flush() // or a crash would undo the finished backfill
+		_ = s.Machine.Flush() // persist the finished backfill in case of a crash
 	}
 	return idleInterval
 }

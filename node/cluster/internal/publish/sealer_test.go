@@ -27,7 +27,8 @@ func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
 	}
 }
 
-// Each finished backfill flushes the state, which is too costly to do after every write.
+// New log entries do not wake the backfill early. Each finished backfill flushes the state, which is too costly to do after every
+// write.
 func TestEntriesDoNotWakeBackfill(t *testing.T) {
 	n := newEmptyNode(t)
 	n.installPolicy()

@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// keyProbeInterval is how often a healthy key is probed. It is long, because a hardware module may count or bill signatures.
+// keyProbeInterval is how often a healthy key is probed. It is long because a hardware security module may meter or bill
+// signatures.
 const keyProbeInterval = 10 * time.Second
 
 var errNoKey = errors.New("this node has no checkpoint-key: " +
 	"give it the same 'checkpoint-key' and 'log-host' settings as the other voters")
 
-// Signer signs checkpoints with this node's key. A checkpoint is the size and root hash of the registry's Merkle log, and its
-// origin is the name of that log, HOST/NAME. The log signer holds the key, and remembers on disk what it has signed last.
+// Signer signs checkpoints with this node's key. LogSigner holds the key, and records on disk what it signed last.
 //
 // Signer is also the health check for signing. Followers probe their key with test signatures, so that a node which cannot sign
 // is not made leader.
@@ -35,14 +35,15 @@ type Signer struct {
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
 
-	// EndedEpoch is the timeline that a restore or a recovery has ended, or 0. The state shows its log until a leader begins the next.
+	// EndedTimeline is the number of the timeline that a restore or a recovery has ended, or 0. The state still holds that
+	// timeline's log until a leader begins the next one.
 	EndedEpoch uint64
 
-	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh result.
+	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh probe result.
 	RecentlyPolled func() bool
 
-	probeErr lifecycle.LastError // of the last probe
-	signErr  lifecycle.LastError // of the last real signature
+	probeErr lifecycle.LastError // result of the last probe
+	signErr  lifecycle.LastError // result of the last real signature
 	latency  health.Latency
 
 	settingsCheckedAt time.Time
@@ -61,11 +62,11 @@ func (s *Signer) Fault() error {
 	return s.checkSettings()
 }
 
-// Slow reports whether signing is slow now, even if that is not a fault yet.
+// Slow reports whether signing is currently slow, even if that is not a fault yet.
 func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
 
-// sign returns the signed text of a checkpoint. configIndex is the index of the current Raft configuration, which the log signer
-// records with the signature.
+// sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration, which LogSigner records
+// with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
 	note, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
@@ -112,8 +113,8 @@ func (s *Signer) probe(isLeader bool) {
 	_, err := s.timedLogSigner().SignEmpty(s.LogSigner.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
 
-	// Only a successful real signature clears signErr, and only a leader makes those. So a former leader would keep its last
-	// error forever. It signs the published checkpoint once more instead.
+	// Only a successful real signature clears signErr, and only a leader signs. A former leader would keep its last error
+	// forever, so it signs the published checkpoint again to clear the error.
 	if err == nil && !isLeader && s.signErr.Get() != nil {
 		if err := s.signAgain(published.Checkpoint); err == nil {
 			s.signErr.Set(nil)
@@ -121,10 +122,11 @@ func (s *Signer) probe(isLeader bool) {
 	}
 }
 
-// signAgain goes through all steps of signing, for a checkpoint that is published already.
+// signAgain repeats all steps of signing for a checkpoint that is already published.
 //
-// It passes the log signer the configuration index of the previous signature, not the current one. A later leader would take the
-// current index as proof that a leader has signed under the current configuration (largestsigned.go), and this node does not lead.
+// It passes LogSigner the configuration index of the previous signature, not the current one. A later leader would treat the
+// current index as proof that a leader has signed under the current configuration (largestsigned.go), but this node does not
+// lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
 	if last := s.LogSigner.Last(); last != nil && last.Epoch == checkpoint.Epoch {
@@ -143,7 +145,7 @@ func (s *Signer) checkSettings() error {
 	if s.LogSigner == nil {
 		return errNoKey
 	}
-	if published.Epoch == s.EndedEpoch { // nobody will sign this log again, so a policy for its key would stop all proofs
+	if published.Epoch == s.EndedEpoch { // an ended log is never signed again, so its key must not go in the policy
 		return nil
 	}
 
@@ -157,7 +159,8 @@ func (s *Signer) checkSettings() error {
 
 // checkFirstKey returns an error if the policy does not allow this node's key for a log that has no checkpoint yet.
 //
-// That is not a Fault. After a restore it holds for all voters alike, until the policy changes, so another leader would not help.
+// Fault does not report this error. After a restore it affects all voters until the policy changes, so another leader would not
+// help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
 	if s.LogSigner == nil || s.Replica || log.Published() != nil {
@@ -175,7 +178,7 @@ func (s *Signer) checkFirstKey() error {
 	return s.checkKey(key)
 }
 
-// checkKey refuses a key that clients would not accept, so that a misconfigured voter does not replace good checkpoints by
+// checkKey rejects a key that clients would not accept, so that a misconfigured voter does not replace good checkpoints with
 // useless ones. The registry's policy lists the allowed keys. If it lists none, only the log's current key is allowed.
 func (s *Signer) checkKey(key string) error {
 	allowed := s.State.Policy().Checkpoint
@@ -197,9 +200,9 @@ func (s *Signer) checkKey(key string) error {
 		key, allowed, advice))
 }
 
-// epochOf returns the number in the name of the log that a key signs. The key has the form ORIGIN+HASH+KEY.
+// timelineOf returns the timeline number in a verifier key's origin. The key has the form ORIGIN+HASH+KEY.
 func epochOf(key string) uint64 {
 	origin, _, _ := strings.Cut(key, "+")
-	_, epoch := proof.SplitOrigin(origin)
-	return epoch
+	_, timeline := proof.SplitOrigin(origin)
+	return timeline
 }

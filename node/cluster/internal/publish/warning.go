@@ -17,13 +17,13 @@ type failure struct {
 	err  error
 }
 
-// publicError is an error whose text anybody may see: it has no path and no address.
+// publicError is an error whose text is safe to show to any client: it contains no path or address.
 type publicError string
 
 func (e publicError) Error() string { return string(e) }
 
-// Warning returns why the log is not published, or nil if this node knows no reason. It may have details for the operator
-// (errtext.Private). It leaves out a fault of the signer and a witness's objection, which have their own warnings.
+// Warning returns the reason why the log is not being published, or nil if this node knows of none. The error may carry details
+// for the operator (errtext.Private). Signer faults and witness objections are omitted, because they have their own warnings.
 func (p *Publisher) Warning() error {
 	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
 	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Active()) > 0 {
@@ -36,7 +36,7 @@ func (p *Publisher) Warning() error {
 	return fmt.Errorf("the log is not published: %w", err)
 }
 
-// lastFailure returns the error of the last attempt to publish, if this node has led since then.
+// lastFailure returns the error of the last attempt to publish, if this node is still the leader of the same term.
 func (p *Publisher) lastFailure() error {
 	last := p.failure.Load()
 	term := p.Leader.Leading()

@@ -45,12 +45,12 @@ type WitnessProbe struct {
 // Fault returns an error while this node is cut off from the witnesses.
 func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 
-// Reached reports whether the last round probed the witnesses and reached a quorum.
+// ReachedQuorum reports whether the last round probed the witnesses and reached a quorum of them.
 func (w *WitnessProbe) Reached() bool { return w.reached.Load() }
 
-// Run probes the witnesses while a checkpoint is overdue or lacks its second quorum, and while this node has a fault. A checkpoint
-// is overdue if one was pending in two rounds in a row, and none was published in between. Run returns when the node closes, or at
-// once on a node that never publishes.
+// Run probes the witnesses while a checkpoint is overdue or lacks the root zone's cosignature quorum, and while this node has a
+// fault. A checkpoint is overdue if one was pending in two consecutive rounds, and none was published in between. Run returns
+// when the node closes, or at once on a node that never publishes.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return
@@ -73,7 +73,8 @@ func (w *WitnessProbe) Run() {
 	})
 }
 
-// lacksSecondQuorum reports whether the leader has stopped waiting for the root zone's cosigners. published can be nil.
+// lacksSecondQuorum reports whether the published checkpoint has the quorum of the 'witnesses' setting, but not the root zone's
+// quorum. published can be nil.
 func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 	if published == nil {
 		return false
@@ -112,7 +113,7 @@ func (w *WitnessProbe) probe() bool {
 	return false
 }
 
-// checkQuorum sends a request to all witnesses of the log's host in parallel, and returns an error unless a quorum answers.
+// checkQuorum probes all witnesses of the log's host in parallel, and returns an error unless a quorum responds.
 func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport http.RoundTripper) error {
 	ctx, cancel := context.WithTimeout(ctx, witnessProbeInterval)
 	defer cancel()
@@ -147,7 +148,8 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 	return failed.Err()
 }
 
-// probeHTTP returns nil if a server answers a GET of url. 404 and 405 count, because a witness need not serve a page there.
+// probeHTTP returns nil if a server responds to a GET of url. It accepts 404 and 405, because a witness need not serve a page
+// there.
 func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {

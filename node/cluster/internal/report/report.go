@@ -18,7 +18,7 @@ const (
 	// Interval is how often a node reports to its leader.
 	Interval = 200 * time.Millisecond
 
-	// MaxAge is how long the leader relies on the clock and the supported cluster version that a report states.
+	// MaxAge is how long the leader trusts a report's clock reading and supported cluster version.
 	MaxAge = 3 * time.Second
 )
 
@@ -27,40 +27,40 @@ type Report struct {
 	Term              uint64          `cbor:"1,keyasint"`
 	Applied           uint64          `cbor:"2,keyasint"`
 	Durable           uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
-	Last              uint64          `cbor:"4,keyasint"` // index of the last entry, in the log or in the state
+	Last              uint64          `cbor:"4,keyasint"` // index of the last Raft entry, stored or applied
 	LastTerm          uint64          `cbor:"5,keyasint"` // term of that entry
 	Clock             registry.Millis `cbor:"6,keyasint"` // the node's wall clock
-	MaxClusterVersion uint32          `cbor:"7,keyasint"` // the highest cluster version that its release supports
+	MaxClusterVersion uint32          `cbor:"7,keyasint"` // highest cluster version that its release supports
 	Version           string          `cbor:"8,keyasint"`
 	Replica           bool            `cbor:"9,keyasint"`
-	Reach             startup.Reach   `cbor:"10,keyasint"`           // its last applied entry, to detect a later rollback
-	Process           uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
-	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
-	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log
+	Reach             startup.Reach   `cbor:"10,keyasint"`           // last applied entry, to detect a later rollback
+	Process           uint64          `cbor:"11,keyasint"`           // detects two processes that use one node name
+	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why the node's clock may be wrong
+	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // log entries not yet in its Merkle tree
 
-	Grade     wire.Fitness       `cbor:"14,keyasint,omitempty"` // its overall health
+	Grade     wire.Fitness       `cbor:"14,keyasint,omitempty"` // the node's overall health
 	Faults    []wire.HealthFault `cbor:"15,keyasint,omitempty"`
-	Recovered bool               `cbor:"16,keyasint,omitempty"` // Faults is not empty, but all of them have just ended
-	Suspected []wire.Ability     `cbor:"17,keyasint,omitempty"` // what is slow now, but may not count as a fault yet
+	Recovered bool               `cbor:"16,keyasint,omitempty"` // all of Faults have just ended
+	Suspected []wire.Ability     `cbor:"17,keyasint,omitempty"` // abilities that are slow, but may not be faults yet
 
-	// Settings names the optional settings that the node has and that a leader uses.
+	// Settings lists the node's optional settings that matter on a leader.
 	Settings []string `cbor:"20,keyasint"`
 
-	// KeepFrom is the first Raft entry that a receiver of this node's snapshots needs, or 0.
+	// KeepFrom is the first Raft entry that must be kept for a receiver of this node's snapshots, or 0.
 	KeepFrom uint64 `cbor:"21,keyasint,omitempty"`
 
-	// RefusesSnapshot says that the node cannot catch up, for lack of disk space. Faults has the details.
+	// RefusesSnapshot is set if the node lacks the disk space to catch up. Faults has the details.
 	RefusesSnapshot bool `cbor:"22,keyasint,omitempty"`
 
-	Stale      bool `cbor:"23,keyasint,omitempty"` // it refuses bounded reads, because its state may be too old
-	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // its store's fault is only that it has committed entries left to apply
+	Stale      bool `cbor:"23,keyasint,omitempty"` // its state may be too old for bounded reads
+	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // its only store fault is a backlog of entries to apply
 }
 
 // Received is a Report as the leader received it.
 type Received struct {
 	Report
-	At         time.Time     // when it arrived
-	LeaderTerm uint64        // the term in which it arrived
+	At         time.Time     // when the report arrived
+	LeaderTerm uint64        // the leader's term when the report arrived
 	ClockAhead time.Duration // how far the sender's clock was ahead of the leader's
 	Skew       time.Duration // the leader's wall clock minus its monotonic clock, on arrival
 }
@@ -69,7 +69,7 @@ type Received struct {
 type Table struct {
 	mu        sync.Mutex
 	latest    map[string]Received
-	forgotten map[string]time.Time // when Forget was last called for a node
+	forgotten map[string]time.Time // the time of each node's last Forget
 }
 
 // Put stores the latest report of a node.
@@ -83,7 +83,7 @@ func (t *Table) Put(name string, r Received) {
 	t.latest[name] = r
 }
 
-// Forget drops the report of a node that has lost its data, and makes ReportingFor count from now.
+// Forget drops the report of a node that has lost its data, and restarts the node's ReportingFor timer.
 func (t *Table) Forget(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,8 +95,8 @@ func (t *Table) Forget(name string) {
 	t.forgotten[name] = time.Now()
 }
 
-// ReportingFor returns the time from the last Forget of a node to its latest report. It is 0 if there is no report, and
-// very long if the node was never forgotten.
+// ReportingFor returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
+// is no report, and very long if Forget was never called for the node.
 func (t *Table) ReportingFor(name string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,7 +13,7 @@ type Base struct {
 	sendToSelf func(id raft.ServerID) // sends a TimeoutNow request to this node
 }
 
-// Loopback returns the transport of a standalone node, which has no network.
+// NewLoopback returns the transport of a standalone node, which has no network.
 func Loopback(name string) *Base {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
 	_, sender := raft.NewInmemTransport("")
@@ -25,7 +25,8 @@ func Loopback(name string) *Base {
 	return &Base{Transport: own, sendToSelf: sendToSelf}
 }
 
-// Network returns the transport that reaches the other nodes over links. It receives only from the nodes that accepts allows.
+// NewNetwork returns a transport that reaches the other nodes over links. It receives messages only from the nodes for which
+// accepts returns true.
 func Network(links peerrpc.Links, accepts func(from string) bool) (*Base, error) {
 	if guard, ok := links.(peerrpc.RaftGuard); ok {
 		guard.GuardRaft(accepts)
@@ -42,8 +43,8 @@ func Network(links peerrpc.Links, accepts func(from string) bool) (*Base, error)
 	return &Base{Transport: network, sendToSelf: sendToSelf}, nil
 }
 
-// StartElection makes this node, which has the given name, stand for election at once. The only voter uses it at startup, so
-// that it need not wait for a heartbeat timeout first. If the request is lost, that timeout starts the election.
+// StartElection makes this node start an election at once. name is this node's name. A sole voter calls it at startup, to avoid
+// waiting for a heartbeat timeout. If the request is lost, that timeout starts the election.
 func (b *Base) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
 
 // Close closes the transport, which ends all snapshot transfers.

@@ -21,7 +21,7 @@ import (
 //
 // FormerMembers is safe for concurrent use.
 type FormerMembers struct {
-	Name     string // of this node
+	Name     string // this node's name
 	Recovery *startup.RecoveryRecord
 	Raft     Raft
 	Log      *raftlog.Log
@@ -29,11 +29,11 @@ type FormerMembers struct {
 	Event    event.Reporter
 
 	mu     sync.Mutex
-	logged map[string]bool // the former members that the operator was warned about
+	logged map[string]bool // former members that were already logged
 }
 
-// Refuse answers rpc itself if Raft must not receive it, and reports whether it did. Its answers never reveal this node's term.
-// The former members would adopt that term, and could then win an election in a later one.
+// Refuse rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's term. The
+// former members would adopt that term, and could then win an election in a later one.
 func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -48,8 +48,8 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	if rejoined {
 		return false
 	}
-	// It is not known yet whether the sender has rejoined. Answer as a follower that is behind would, so that the sender tries
-	// again from the entry at retryAt, which this node can compare with its own.
+	// It is not known yet whether the sender has rejoined. Respond like a lagging follower, so that the sender retries from the
+	// entry at retryAt, which this node can compare with its own.
 	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && retryAt > 0 {
 		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, LastLog: retryAt, NoRetryBackoff: true}, nil)
 		return true
@@ -62,8 +62,8 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	return true
 }
 
-// hasRejoined reports whether a former member has joined the recovered cluster since. If the request does not tell, but one that
-// continues an earlier entry could, retryAt is the index of that entry. Otherwise retryAt is 0.
+// hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, but an AppendEntries
+// request with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt is 0.
 func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
 	// This node may itself have just joined, and not have the recovery entry yet. Its configuration is then from before the
 	// recovery, and so says nothing about who is a member now.
@@ -95,10 +95,10 @@ func (f *FormerMembers) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 	return false
 }
 
-// SharesHistory reports whether the request proves that the sender's log contains the recovery entry.
+// SharesHistory reports whether the request proves that the sender's Raft log contains the recovery entry.
 //
-// If it proves nothing, but a request that continues an earlier entry could, retryAt is the index of that entry. Otherwise
-// retryAt is 0.
+// If the request is inconclusive, but one with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt
+// is 0.
 func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
@@ -109,7 +109,7 @@ func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (share
 		return request.PrevLogTerm == f.Recovery.Term, 0
 	}
 
-	// The request continues a later entry. If this node has that entry too, both logs match up to it.
+	// PrevLogEntry is after the recovery entry. If this node has the same entry, both Raft logs match up to it.
 	if last := f.Raft.LastIndex(); prev > last {
 		return false, last
 	}
@@ -123,7 +123,8 @@ func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (share
 	return true, 0
 }
 
-// termAt returns the term of this node's entry at index. The last applied entry may be in the state only.
+// termAt returns the term of this node's entry at index. The last applied entry may be missing from the Raft log, so the state is
+// checked first.
 func (f *FormerMembers) termAt(index uint64) (uint64, error) {
 	if applied, term := f.State.Applied(); applied == index {
 		return term, nil
@@ -164,7 +165,7 @@ func (f *FormerMembers) warnOnce(name string) {
 	f.Event(event.RegistrySplit, what, "member", name)
 }
 
-// reject answers a vote request with "no", and any other request with err.
+// reject denies a vote or pre-vote request, and responds to any other request with err.
 func reject(rpc raft.RPC, err error) {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:

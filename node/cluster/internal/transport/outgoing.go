@@ -16,7 +16,7 @@ import (
 
 var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
 
-// AppendEntries implements raft.Transport. It records in Replication whether the follower answered, for the health check. It
+// AppendEntries implements raft.Transport. It records in Replication whether the follower responded, for the health check. It
 // sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another leader.
 func (f *Filter) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
@@ -50,7 +50,7 @@ func (f *Filter) AppendEntries(
 	return err
 }
 
-// waitUntilReachable waits until a follower answers a heartbeat, or until this node no longer replicates to it.
+// waitUntilReachable waits until a follower responds to a heartbeat, or until this node stops replicating to it.
 //
 // Raft doubles its backoff after each failed append, up to 10 s. With this wait, a whole outage counts as one failure, and a
 // follower that returns gets its entries at once.
@@ -86,8 +86,8 @@ func (f *Filter) TimeoutNow(
 	}
 }
 
-// RequestVote implements raft.Transport. It asks for no vote while BoundToTerm is true. Raft appends an entry in whichever term
-// this node leads by then, and another leader may have changed the state since the entry was validated.
+// RequestVote implements raft.Transport. It requests no votes while BoundToTerm is true. If this node were re-elected, Raft would
+// append the pending entry in the new term, although another leader may have changed the state since the entry was validated.
 func (f *Filter) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
 ) error {
@@ -98,8 +98,8 @@ func (f *Filter) RequestVote(
 }
 
 // RequestPreVote implements raft.WithPreVote. Raft starts an election only after it has won a pre-vote, so an error here keeps
-// this node from standing. That is wanted in two cases: the node has just started and its data are not verified yet, or it is
-// unhealthy and should let healthier nodes go first.
+// this node from becoming a candidate. That is intended in two cases: the node has just started and its data are not verified
+// yet, or it is unhealthy and should let healthier nodes go first.
 func (f *Filter) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestPreVoteRequest, response *raft.RequestPreVoteResponse,
 ) error {
@@ -124,7 +124,7 @@ func (f *Filter) RequestPreVote(
 	return err
 }
 
-// withoutCodec returns the network's error that Raft's codec has wrapped, which errors.As would not find.
+// withoutCodec unwraps a network error from the wrapper of Raft's codec, which errors.As cannot see through.
 func withoutCodec(err error) error {
 	if wrapper, ok := err.(interface{ Cause() error }); ok {
 		return cmp.Or(wrapper.Cause(), err)

@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Replication tracks, for each follower, whether the entries that this node sends as the leader arrive. Filter.AppendEntries
-// feeds it. It also lets an unhealthy leader mute itself. It is safe for concurrent use.
+// Replication tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries updates
+// it. It also lets an unhealthy leader mute itself. It is safe for concurrent use.
 type Replication struct {
-	Name            string // of this node
+	Name            string // this node's name
 	ElectionTimeout time.Duration
-	StallTimeout    time.Duration // how long entries may go unanswered before that is a fault
+	StallTimeout    time.Duration // how long entries may go unacknowledged before that is a fault
 	Raft            Raft
 
 	mutedTerm atomic.Uint64
@@ -28,14 +28,14 @@ type Replication struct {
 	streams map[raft.ServerID]*stream
 }
 
-// stream is the replication to one follower in one term.
+// stream is the state of replication to one follower in one term.
 type stream struct {
 	term            uint64
-	heartbeats      atomic.Uint64             // how many the follower has answered
+	heartbeats      atomic.Uint64             // number of heartbeats that the follower has acknowledged
 	backingOff      atomic.Bool               // the last append was lost or rejected, so Raft delays the next
 	inFlightSince   atomic.Pointer[time.Time] // nil if no append is in flight
-	unansweredSince atomic.Pointer[time.Time] // nil if the last append was answered
-	lastErr         lifecycle.LastError       // of the last append
+	unansweredSince atomic.Pointer[time.Time] // nil if the last append got a response
+	lastErr         lifecycle.LastError       // result of the last append
 }
 
 // stream returns the stream to a follower in a term. For an outdated term it returns a throwaway value.

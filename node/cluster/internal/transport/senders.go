@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/node/internal/event"
 )
 
-// AcceptsSender reports whether Raft may read what the named node has sent. Raft itself follows any sender of a later term, and
-// the sender's name in a message is only a claim. So the network asks this, with the name from the certificate
-// (peerrpc.RaftGuard).
+// AcceptsSender reports whether Raft may receive messages from the named node. Raft itself follows any sender with a later term,
+// and the sender's name in a message is not authenticated. So the network layer calls this method with the name from the sender's
+// certificate (peerrpc.RaftGuard).
 //
-// It waits until this node takes part in Raft. By then the others have told it which voters joined while it was down.
+// It waits until this node takes part in Raft. By then this node has learned which voters joined while it was down.
 func (f *Filter) AcceptsSender(name string) bool {
 	if !f.waitForParticipation() {
 		return false
@@ -28,9 +28,10 @@ func (f *Filter) AcceptsSender(name string) bool {
 	return false
 }
 
-// logRefusal tells the operator about a refused sender, once for each name.
+// logRefusal logs a rejected sender, once for each name.
 func (f *Filter) logRefusal(name string) {
-	// A node that has missed the entry which removes it stands for election. Only later messages may mean a stolen key.
+	// A removed node that missed its own removal starts elections, which is harmless. Only messages after removalGrace suggest a
+	// stolen key.
 	if since, ok := f.Recent.sinceMember(name); ok && since < removalGrace {
 		if _, logged := f.excused.LoadOrStore(name, true); !logged {
 			what := fmt.Sprintf("Raft messages of node %s are refused, because it was just removed: stop it", name)
@@ -61,7 +62,7 @@ type RecentMembers struct {
 	seen map[string]time.Time
 }
 
-// Note records the current members.
+// Record notes that these nodes are members now.
 func (r *RecentMembers) Note(members raft.Configuration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

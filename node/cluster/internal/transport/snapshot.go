@@ -2,8 +2,9 @@ package transport
 
 // This file has the methods of Filter that send and receive snapshots.
 //
-// Raft reads a snapshot to its end in its main loop, even one that it refuses or cannot store. Meanwhile the node can neither vote
-// nor lead. A transfer can take hours and does not resume, so a pause alone does not end it. It ends if the node is needed.
+// Raft reads a whole snapshot in its main loop, even one that it rejects or cannot store. Meanwhile the node can neither vote nor
+// lead. A transfer can take hours and cannot be resumed, so a short stall alone does not abort it. A stalled transfer is aborted
+// early only if another message needs Raft's attention (see endsTransfer).
 
 import (
 	"errors"
@@ -19,7 +20,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// offerInterval is how often a leader repeats the offer of a snapshot that was refused.
+// offerInterval is how often a leader offers a snapshot again after the follower declined it.
 const offerInterval = time.Second
 
 var errReceiving = errors.New("this node is receiving a snapshot")
@@ -33,7 +34,7 @@ func (f *Filter) InstallSnapshot(
 		what := fmt.Sprintf("node %s needs a copy of the state, and cannot take it: %v", id, err)
 		f.Event(event.SnapshotNotSent, what, "member", id, "error", err)
 		if snapshot, ok := data.(io.Closer); ok {
-			_ = snapshot.Close() // its hard links would keep old tables on the disk
+			_ = snapshot.Close() // release its hard links, which keep old SSTables on disk
 		}
 		f.waitForRoom(id, request)
 		return err
@@ -44,8 +45,8 @@ func (f *Filter) InstallSnapshot(
 	return f.Transport.InstallSnapshot(id, target, request, response, data)
 }
 
-// waitForRoom waits until a follower would take the snapshot, or until this node no longer replicates to it. Raft would make a
-// new snapshot for each retry.
+// waitForRoom waits until a follower has room for the snapshot, or until this node stops replicating to it. Without this wait,
+// Raft would create a new snapshot for each retry.
 func (f *Filter) waitForRoom(id raft.ServerID, request *raft.InstallSnapshotRequest) {
 	for f.Life.Sleep(offerInterval) && f.replicatesTo(id, request.Term) {
 		if f.OfferSnapshot(string(id), request.Size) == nil {
@@ -54,8 +55,8 @@ func (f *Filter) waitForRoom(id raft.ServerID, request *raft.InstallSnapshotRequ
 	}
 }
 
-// snapshotReader is the stream of an incoming snapshot. It measures how long a Read waits. The time between reads does not count:
-// if this node's own disk is slow, a new transfer would not help.
+// snapshotReader wraps an incoming snapshot stream, and measures how long the current Read has blocked. It ignores the time
+// between reads: if this node's own disk is slow, a new transfer would not help.
 type snapshotReader struct {
 	source       io.Reader
 	readingSince atomic.Pointer[time.Time] // nil between reads
@@ -75,8 +76,8 @@ func (s *snapshotReader) silence() time.Duration {
 	return time.Since(*since)
 }
 
-// receiveSnapshot hands a snapshot to Raft, and answers other messages until Raft is done with it. If one of them is a reason to
-// end a stalled transfer, receiveSnapshot does that, and returns the message unanswered.
+// receiveSnapshot delivers a snapshot to Raft, and rejects other messages until Raft has finished with it. If one of those
+// messages justifies aborting a stalled transfer, receiveSnapshot aborts it, and returns that message without responding to it.
 func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (next *raft.RPC) {
 	stream := &snapshotReader{source: rpc.Reader}
 	done := make(chan raft.RPCResponse, 1)
@@ -120,11 +121,11 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 
 	switch request := rpc.Command.(type) {
 	case *raft.InstallSnapshotRequest:
-		return true // a leader has begun anew
+		return true // a leader has started a new transfer
 	case *raft.AppendEntriesRequest:
-		return stalled && request.Term == transfer.Term // the sender has given up
+		return stalled && request.Term == transfer.Term // the sender has abandoned the transfer
 	case *raft.RequestPreVoteRequest, *raft.RequestVoteRequest:
-		// Only voters are asked. One that still hears its leader would refuse its vote anyway.
+		// Only voters receive vote requests. A voter that still hears from its leader would deny the vote anyway.
 		return stalled && time.Since(f.Raft.LastContact()) >= f.ElectionTimeout/2
 	}
 	return false
@@ -150,8 +151,8 @@ func (f *Filter) followSnapshotSender(request *raft.InstallSnapshotRequest) {
 	f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 }
 
-// refuseSnapshot answers an InstallSnapshot request in the background. It drains the stream first, or the transport would
-// parse the rest of the snapshot as the next message. Closing the transport ends the goroutine.
+// refuseSnapshot rejects an InstallSnapshot request in the background. It drains the stream first, or the transport would parse
+// the rest of the snapshot as the next message. Closing the transport ends the goroutine.
 func refuseSnapshot(rpc raft.RPC, term uint64, err error) {
 	go func() {
 		_, _ = io.Copy(io.Discard, rpc.Reader)
