@@ -104,7 +104,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 	}
 }
 
-// reportWait tells Config.OnWait what this node waits for, if that has changed.
+// reportWait passes the reason for waiting to Config.OnWait, unless the reason is unchanged.
 func (b *startup) reportWait(waitingFor error) {
 	if text := errtext.Full(waitingFor); text != b.reportedWait {
 		b.reportedWait = text
@@ -112,8 +112,8 @@ func (b *startup) reportWait(waitingFor error) {
 	}
 }
 
-// bootstrapBlocker returns what this node must still wait for, although its peers have been ready to bootstrap for
-// the time quietFor. It returns nil if the node may bootstrap.
+// bootstrapBlocker returns the reason why this node may not bootstrap yet, or nil if it may. quietFor is how long its peers have
+// been ready to bootstrap.
 func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) error {
 	switch {
 	case !empty:
@@ -128,7 +128,6 @@ func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) error {
 	return nil
 }
 
-// isFounder reports whether this node is one of the founding members.
 func (b *startup) isFounder() bool {
 	return slices.ContainsFunc(b.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == b.cfg.Name })
 }
@@ -189,14 +188,14 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
 
 	var missing errtext.List
-	var refusals []string // of the nodes that did not admit this one
+	var refusals []string // the errors of the nodes that did not admit this node
 	runningPeer := ""     // a node whose cluster has run
 	var forbidden error   // why that cluster refuses to admit this node
-	mismatch := ""        // describes a node that has another list of founding members
+	mismatch := ""        // describes a node with a different list of founding members
 	for _, reply := range replies {
 		switch {
-		// ErrTwin: another process runs under this node's name. If this node's data are rolled back (Forgot), they are a
-		// copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
+		// ErrDuplicateNode means that another process runs under this node's name. If this node's data are rolled back, they are
+		// a copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
 		case errors.Is(reply.Err, peerrpc.ErrTwin) && b.data.own.Forgot:
 			return nil, false, b.data.CopyError()
 		case errors.Is(reply.Err, peerrpc.ErrTwin):
@@ -245,10 +244,11 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 	return nil, true, nil
 }
 
-// lostMajority names the voters that are empty or rolled back, as this node is, if the others are too few to elect a leader.
+// lostMajority returns the names of the voters whose data are empty or rolled back, if the remaining voters are too few to elect
+// a leader. Otherwise it returns nil.
 func (b *startup) lostMajority(replies []Answer) (names []string) {
 	lost := map[string]bool{b.cfg.Name: true}
-	var newest HelloReply // of the nodes with usable data, the one with the latest list of voters
+	var newest HelloReply // the reply with the latest voter list, among nodes with usable data
 	for _, reply := range replies {
 		switch hello := reply.Hello; {
 		case reply.Err != nil:
@@ -321,8 +321,8 @@ func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) Answer {
 // quietTimer measures for how long the founding members have been ready to bootstrap without interruption.
 type quietTimer struct{ since time.Time }
 
-// observe records whether the cluster could be bootstrapped now, and returns for how long that has been true. The timer
-// restarts if a founding member was unreachable, because members of an existing cluster may have contacted that node.
+// observe records whether the cluster is ready to bootstrap, and returns how long it has been ready. The timer restarts if a
+// founding member was unreachable, because members of an existing cluster may have contacted that node.
 func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
 	switch {
 	case !ready:

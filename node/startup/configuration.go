@@ -35,7 +35,6 @@ func SoleVoter(c raft.Configuration, name string) bool {
 	return slices.Equal(VotersAmong(c), []string{name})
 }
 
-// hasOtherVoters reports whether c has a voter other than name.
 func hasOtherVoters(c raft.Configuration, name string) bool {
 	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool {
 		return s.Suffrage == raft.Voter && s.ID != raft.ServerID(name)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// checkLogMatchesState refuses a Raft log and a state that do not belong together.
+// checkLogMatchesState returns an error if the Raft log and the state do not belong together.
 func (d *Data) checkLogMatchesState() error {
 	durable, err := d.State.DurableIndex()
 	if err != nil {
@@ -37,13 +37,14 @@ func (d *Data) alignLogWithSnapshot() error {
 // again until the next check.
 const invalidStateFile = "unfit"
 
-// MarkUnfit marks the current state as invalid (unfit), so that the node refuses to start on that state again.
+// MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state
+// again.
 func (d *Data) MarkUnfit(why error) error {
 	return vfsutil.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }
 
-// CheckFit returns an error if MarkUnfit has marked the current state as invalid. If another state has been installed
-// since, it removes the mark.
+// CheckStateValid returns an error if MarkStateInvalid has declared the current state invalid. If another state has been
+// installed since, it removes the marker file.
 func CheckFit(dir string, stateDir *fsm.Dir) error {
 	path := filepath.Join(dir, invalidStateFile)
 	text, err := os.ReadFile(path)

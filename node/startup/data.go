@@ -30,11 +30,11 @@ type Data struct {
 	node     string        // name of the node
 	dir      string        // directory of the Raft log
 	own      identity      // the stored record of which node owns these data; does not change while Raft runs
-	scrubbed atomic.Uint64 // see Scrubbed
+	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
-// OpenData opens the Raft log that belongs to the state st. It refuses the data of another node. fail is called
-// with the cause if the log can no longer be written.
+// OpenData opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. fail is
+// called with the cause if the log becomes unwritable.
 func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*Data, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
 	if err != nil {
@@ -48,7 +48,7 @@ func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) 
 	return d, nil
 }
 
-// load reads the records beside the newly opened log.
+// load reads the small records that are stored beside the Raft log.
 func (d *Data) load() error {
 	scrubbed, err := readScrubbed(d.dir)
 	if err != nil {
@@ -95,8 +95,8 @@ func (d *Data) LogEnd() (index, term uint64) {
 	return last, l.Term
 }
 
-// CommittedMembers returns the members in the newest committed configuration, and the index of its entry. The
-// state keeps them.
+// CommittedMembers returns the members in the newest committed Raft configuration, which the state stores, and the index of that
+// configuration's entry.
 func (d *Data) CommittedMembers() ([]raft.Server, uint64) {
 	data, index := d.State.Configuration()
 	if len(data) == 0 {
@@ -127,7 +127,7 @@ func (d *Data) RemovedByOwnState() bool {
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
 }
 
-// configurations returns the configuration of the state, then the later ones in the log. Raft must not be
+// configurations returns the Raft configuration stored in the state, followed by the later ones in the Raft log. Raft must not be
 // running.
 func (d *Data) configurations() ([]raft.Configuration, error) {
 	all := []raft.Configuration{d.Members()}
@@ -176,18 +176,18 @@ func (d *Data) Registry() []byte {
 // notFound reports whether err means that a key is missing from Raft's stable store.
 func notFound(err error) bool { return errors.Is(err, boltlog.ErrNoValue) }
 
-// wipeAdvice ends the error message about a damaged record in the stable store. It tells the operator how to replace
-// the node's data.
+// wipeAdvice is appended to the error for a damaged record in Raft's stable store. It tells the operator how to replace the
+// node's data.
 const wipeAdvice = boltlog.ResetAdvice
 
-// scrubbedFile is a file beside the Raft log that holds the value of Scrubbed.
+// scrubbedFile is a file beside the Raft log that stores the value of ScrubbedIndex.
 const scrubbedFile = "scrubbed"
 
 // Scrubbed returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
 // database; a later scrub rewrites the files that still hold the old values.
 func (d *Data) Scrubbed() uint64 { return d.scrubbed.Load() }
 
-// NoteScrubbed durably records index as the value of Scrubbed.
+// SetScrubbedIndex durably records that erased data are physically gone up to the Raft index.
 func (d *Data) NoteScrubbed(index uint64) error {
 	if err := vfsutil.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
 		return err

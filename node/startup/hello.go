@@ -6,15 +6,14 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit", a
-// node without data asks to join a running cluster. The bootstrap entry is the first entry of a cluster's Raft log. A later
-// entry shows that the cluster has run.
+// This file defines the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit", a node
+// without data asks to join a running cluster. A cluster "has run" once its Raft log has an entry after the first one, the
+// bootstrap entry.
 
 // HelloRequest describes the sender of a hello call.
 type HelloRequest struct {
 	// HasRun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
-	HasRun bool `cbor:"1,keyasint,omitempty"`
-	// Address is the sender's address.
+	HasRun  bool   `cbor:"1,keyasint,omitempty"`
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
@@ -22,13 +21,13 @@ type HelloRequest struct {
 	Term uint64 `cbor:"4,keyasint,omitempty"`
 }
 
-// HelloReply describes the receiver of a hello call, and what it knows about the caller.
+// HelloReply is the response to a hello call: the responding node's status, and its information about the caller.
 type HelloReply struct {
 	HasRun  bool           `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
 	Nodes   []peerrpc.Peer `cbor:"2,keyasint"` // the founding members in the node's settings
 	Replica bool           `cbor:"3,keyasint"`
 
-	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if it was not restored from a backup
+	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if the node was not restored from a backup
 
 	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If HasRun is
 	// false, it lists the peers that the node has learned of from others.
@@ -42,13 +41,13 @@ type HelloReply struct {
 	// they were rolled back: replaced by an older copy.
 	Reached Reach `cbor:"9,keyasint"`
 
-	Process  uint64 `cbor:"10,keyasint,omitempty"` // as in HelloRequest
+	Process  uint64 `cbor:"10,keyasint,omitempty"` // start time of the node's process, as in HelloRequest
 	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below cluster version 2
 	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
 	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 
-	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is asking the node to found the registry
+	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running dcann cluster found on the node
 	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
 
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
@@ -84,10 +83,10 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 
 // AdmitRequest asks a leader to admit the sender.
 type AdmitRequest struct {
-	Process uint64 `cbor:"1,keyasint,omitempty"` // as in HelloRequest
+	Process uint64 `cbor:"1,keyasint,omitempty"` // start time of the sender's process, as in HelloRequest
 }
 
-// AdmitReply allows a node without data to run Raft.
+// AdmitReply is the leader's response when it admits a node without data, which may then start Raft.
 type AdmitReply struct {
 	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. That matters after a
 	// recovery, in which an operator makes one survivor of a lost majority the only member: the dropped members may still
@@ -95,6 +94,7 @@ type AdmitReply struct {
 	Term uint64 `cbor:"1,keyasint"`
 
 	// Recovered lists the members that a recovery dropped and that have not rejoined. The admitted node ignores their Raft
-	// messages. Otherwise one of them could learn the current term from it, win its vote and become its leader.
+	// messages. Otherwise a dropped member could learn the current term from the admitted node, win its vote and become its
+	// leader.
 	Recovered *RecoveryRecord `cbor:"2,keyasint,omitempty"`
 }

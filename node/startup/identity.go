@@ -15,8 +15,8 @@ var keyIdentity = []byte("dcann-identity")
 type identity struct {
 	Node string `cbor:"1,keyasint"`
 
-	// Since identifies the generation of the node's data. A generation begins whenever the node gets a fresh start: it
-	// bootstraps a cluster, is admitted to one, is restored from a backup, or is recovered after a lost majority. Since is
+	// Generation identifies the generation of the node's data. A generation begins whenever the node gets a fresh start: it
+	// bootstraps a cluster, is admitted to one, is restored from a backup, or is recovered after a lost majority. The value is
 	// the Raft term of that moment. Terms only increase, so a newer generation has a higher number.
 	Since uint64 `cbor:"2,keyasint"`
 
@@ -32,13 +32,13 @@ func (d *Data) identity() (*identity, error) {
 	return readRecord[identity](d, keyIdentity, "whose data these are")
 }
 
-// setIdentity marks the data as this node's, in a new generation that starts in the term since.
+// setIdentity records that the data belong to this node, and begins a new generation at the Raft term since.
 func (d *Data) setIdentity(since uint64) error {
 	d.own = identity{Node: d.node, Since: since}
 	return d.writeIdentity(d.own)
 }
 
-// Generation returns the number of the data's generation: see identity.Since.
+// Generation returns the Raft term in which the node's data last got a fresh start: by bootstrap, admission, restore or recovery.
 func (d *Data) Generation() uint64 { return d.own.Since }
 
 // MarkForgot records that the data were rolled back, and so lack entries that the node acknowledged.
@@ -59,7 +59,7 @@ func (d *Data) writeIdentity(id identity) error {
 	return nil
 }
 
-// checkIdentity loads the stored identity, and refuses the data if they belong to another node.
+// checkIdentity loads the stored identity, and returns an error if the data belong to another node.
 func (d *Data) checkIdentity() error {
 	id, err := d.identity()
 	if err != nil || id == nil {
@@ -72,7 +72,7 @@ func (d *Data) checkIdentity() error {
 	return nil
 }
 
-// setIdentityIfMissing writes an identity into data that have none: they are new, or from an earlier release.
+// setIdentityIfMissing stores an identity if there is none, because the data are new or from an earlier release.
 func (d *Data) setIdentityIfMissing() error {
 	id, err := d.identity()
 	if err != nil || id != nil {

@@ -27,27 +27,27 @@ type Others struct {
 	outages outages
 
 	split      splitSigns
-	leftBehind splitSigns // the signs that put this node on the old side
+	leftBehind splitSigns // the warnings which show that a recovery dropped this node
 
-	// For trust.go.
+	// These fields decide which peers are trusted (see trust.go).
 	reported reportedVoters
 	caughtUp atomic.Bool // this node has caught up with a leader since it opened its data
 }
 
-// phase holds what differs before and after Raft starts: the handler of incoming calls, and the source of the
-// membership.
+// phase holds the two functions that change when Raft starts: the handler of incoming calls, and the source of the member list.
 type phase struct {
 	members func() raft.Configuration // returns the newest configuration that this node knows
 	answer  peerrpc.Answer
 }
 
-// Enter switches to another phase. From then on, answer serves incoming calls, and members supplies the newest Raft
-// configuration.
+// SetPhase replaces the functions that change when Raft starts. From then on, answer serves incoming calls, and members supplies
+// the newest Raft configuration.
 func (o *Others) Enter(members func() raft.Configuration, answer peerrpc.Answer) {
 	o.phase.Store(&phase{members, answer})
 }
 
-// Knows reports whether this node has heard of the named node. That may be a removed one: see Trusts.
+// IsKnown reports whether the named node is in this node's settings, its Raft configuration or its learned peers. A known node
+// may have been removed from the cluster: see Trusts.
 func (o *Others) Knows(name string) bool {
 	if o.isConfigured(name) || IsMember(o.members(), name) {
 		return true
@@ -64,8 +64,8 @@ func (o *Others) isConfigured(name string) bool {
 // Told returns the peers that this node has learned of from other nodes (see learnedPeers).
 func (o *Others) Told() []peerrpc.Peer { return o.learned.all() }
 
-// ForgetTold clears the peers that Told returns. Call it when this node has caught up with a leader: from then on, its own
-// configuration says who is a member.
+// ClearLearnedPeers forgets the peers learned from other nodes. Call it when this node has caught up with a leader: from then on,
+// its own Raft configuration lists the members.
 func (o *Others) ForgetTold() {
 	o.caughtUp.Store(true)
 	o.learned.clear()
@@ -101,8 +101,9 @@ func (o *Others) Call(ctx context.Context, name, method string, request, reply a
 	return err
 }
 
-// Outage returns for how long all calls to the named node have gone unanswered, and the last error. The error is nil if the last
-// call was answered, or was long ago. So a caller of Call may drop its error, and the cause still reaches the operator.
+// Outage returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if the
+// last call got a response, or is older than outageTTL. Callers of Call may therefore drop its error: the cause still reaches the
+// operator through Outage.
 func (o *Others) Outage(name string) (time.Duration, error) { return o.outages.of(name) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
@@ -133,7 +134,7 @@ func (o *Others) Close() error {
 	return o.Links.Close()
 }
 
-// KnownPeers returns the members that this node knows, and the nodes in its settings.
+// KnownPeers returns the nodes in this node's settings, followed by the members of its newest Raft configuration.
 func (o *Others) KnownPeers() []peerrpc.Peer {
 	return slices.Concat(o.cfg.Nodes, peersOf(o.members()))
 }

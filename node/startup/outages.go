@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// outageMemory is how long a failed call counts. A node that needs a peer calls it more often than that.
+// outageTTL is how long a failed call is remembered. A node that needs a peer calls it more often than that.
 const outageMemory = 15 * time.Second
 
-// outages remembers which peers leave calls unanswered. It is safe for concurrent use. The zero value is ready to use.
+// outages tracks the peers that do not respond to calls. It is safe for concurrent use. The zero value is ready to use.
 type outages struct {
 	mu     sync.Mutex
 	byName map[string]outage
@@ -20,10 +20,10 @@ type outages struct {
 // outage is an unbroken series of unanswered calls to one peer.
 type outage struct {
 	first, last time.Time
-	err         error // of the last call
+	err         error // the last call's error
 }
 
-// record stores the result of a call. Any answer ends an outage, even a refusal.
+// record stores the result of a call. Any response ends an outage, even an error response.
 func (o *outages) record(name string, err error) {
 	unreached, failed := errors.AsType[*peerrpc.Unreached](err)
 

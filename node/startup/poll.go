@@ -25,7 +25,7 @@ type Answer struct {
 	Err   error // why the hello call failed
 
 	admitted  bool           // the polled node admitted the caller to its cluster
-	admission AdmitReply     // the reply, if admitted
+	admission AdmitReply     // the peer's reply, if it admitted the caller
 	refused   error          // why the caller was not admitted
 	others    []peerrpc.Peer // further nodes that the reply named; they are polled too
 }
@@ -49,12 +49,13 @@ func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer 
 		o.leftBehind.add(warning)
 	}
 	if answer.Hello.LeftBehind && !answer.Hello.HasRun {
-		answer.Err = peerrpc.ErrCallerNotMember // the peer has withheld its status, and must not count as empty
+		answer.Err = peerrpc.ErrCallerNotMember // the peer withheld its status, and must not be mistaken for an empty node
 	}
 	return answer
 }
 
-// Admit asks the named node to admit this one. It succeeds only at a leader, and only once this node has no vote.
+// RequestAdmission asks the named node to admit this node to its cluster. It succeeds only if the named node is the leader, and
+// only once this node is not a voter.
 func (o *Others) Admit(ctx context.Context, name string) (reply AdmitReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
@@ -63,18 +64,18 @@ func (o *Others) Admit(ctx context.Context, name string) (reply AdmitReply, err 
 	return reply, err
 }
 
-// Greeting is a function that sends a hello to another node. There are two: one for the time before Raft starts, and
-// one, in package cluster, for the time while it runs.
+// HelloFunc sends a hello to another node. This package has the implementation that is used before Raft starts, and package
+// cluster has the one that is used while Raft runs.
 type Greeting func(context.Context, peerrpc.Peer) Answer
 
-// askForVoters sends a hello to p, and marks the voters in its reply for polling.
+// askForVoters sends a hello to p, and adds the voters in the reply to the nodes to poll next.
 func (greet Greeting) askForVoters(ctx context.Context, p peerrpc.Peer) Answer {
 	answer := greet(ctx, p)
 	answer.others = answer.Hello.Voters
 	return answer
 }
 
-// AskKnown sends a hello to all nodes that this node Believes, and to the voters that their replies name.
+// PollKnown sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
 func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 	peers := slices.Concat(o.KnownPeers(), o.Told())
 	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.Believes(p.Name) })
@@ -88,9 +89,9 @@ func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 	})
 }
 
-// pollNodes calls ask for all peers in parallel, and then for the further nodes that their answers name. When every
-// node has answered or timed out, it returns the answers sorted by name. If a node admits this one, pollNodes returns
-// at once, with the answers unsorted.
+// pollNodes calls ask for all peers in parallel, and then for the further nodes that their replies name. When every node has
+// responded or timed out, it returns the results sorted by name. If a peer admits this node, pollNodes returns at once, with the
+// results unsorted.
 func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 	ask func(context.Context, peerrpc.Peer) Answer) (replies []Answer) {
 	var asking sync.WaitGroup
@@ -130,8 +131,8 @@ func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 	return replies
 }
 
-// View is what a polled peer says about its cluster, and about the caller's membership. If the peer gave no clear answer,
-// both NotMember and IsMember are false.
+// MembershipView is what a polled peer reports about its cluster, and about the caller's membership. If the peer's response was
+// inconclusive, both NotMember and IsMember are false.
 type View struct {
 	Name      string
 	HasRun    bool   // the peer answered, its cluster has run, and its data are not an outdated copy
@@ -140,7 +141,7 @@ type View struct {
 	IsMember  bool   // the peer says that the caller is a member
 }
 
-// AskViews polls all peers in parallel for their View. It takes at most AskTimeout.
+// PollViews polls all peers in parallel for their MembershipView. It takes at most CallTimeout.
 func (o *Others) AskViews(ctx context.Context, peers []peerrpc.Peer, greet Greeting) (all []View) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
@@ -161,8 +162,8 @@ func (o *Others) AskViews(ctx context.Context, peers []peerrpc.Peer, greet Greet
 	return all
 }
 
-// askView turns a peer's answer to a hello into a View. If the peer has usable data, askView requests its cluster
-// overview. A peer gives that only to members, so success or refusal shows whether it counts this node as a member.
+// fetchView builds a MembershipView from a peer's hello reply. If the peer has usable data, fetchView requests its cluster
+// overview. A peer serves the overview only to members, so success or rejection shows whether it regards this node as a member.
 func (o *Others) askView(ctx context.Context, answer Answer) View {
 	view := View{Name: answer.Peer.Name, HasRun: answer.Err == nil && answer.Hello.HasRun && !answer.Hello.Forgot}
 	if view.HasRun {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Recovery is what Recover did.
+// Recovery describes the outcome of Recover.
 type Recovery struct {
 	Last    uint64   // index of the last log entry that the node keeps
 	Without []string // names of the members that were dropped from the cluster
@@ -65,7 +65,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOption
 	return d.becomeOnlyMember(cfg)
 }
 
-// checkRecoverable refuses data on which the node would not start.
+// checkRecoverable returns an error if the node could not start on its data.
 func (d *Data) checkRecoverable() error {
 	if empty, err := d.empty(); err != nil || empty {
 		return errors.Join(err, fmt.Errorf("there is no cluster data in %s", d.dir))
@@ -77,7 +77,7 @@ func (d *Data) checkRecoverable() error {
 		return err
 	}
 
-	// After a crash, the state can be from before the node joined. Only its log then shows that it is a member.
+	// After a crash, the state can be older than the node's admission. Then only the Raft log shows that the node is a member.
 	newest, err := d.newestConfiguration()
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (d *Data) checkRecoverable() error {
 	return d.checkLogMatchesState()
 }
 
-// becomeOnlyMember writes the recovery.
+// becomeOnlyMember appends a Raft configuration in which this node is the only member.
 func (d *Data) becomeOnlyMember(cfg Config) (Recovery, error) {
 	members, err := d.newestConfiguration()
 	if err != nil {

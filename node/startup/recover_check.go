@@ -35,7 +35,7 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, b.others.Close()) }()
 
 	var withData []string    // the nodes that answered and have data
-	var liveVoters []string  // the voters among them, and this node
+	var liveVoters []string  // the voters in withData, plus this node
 	var signsOfLife []string // signs that the cluster is running without this node
 	voters := VotersAmong(conf)
 	for _, view := range b.others.AskViews(ctx, peers, b.sendHello) {
@@ -59,8 +59,8 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 
 	// Recovery is safe if nothing shows a running cluster, and the live voters are too few to elect a leader.
 	//
-	// The test of withData is for a cluster whose only voter is this node. By the count alone, such a node would always be
-	// a majority and could never be recovered. It may be, as long as no other node with data answers.
+	// The withData condition covers a cluster whose only voter is this node. Such a node is always a majority by itself, so it
+	// could otherwise never be recovered. Its recovery is allowed as long as no other node with data responds.
 	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
 	if len(signsOfLife) == 0 && lacksMajority {
 		return nil

@@ -12,10 +12,9 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// This file has what a recovery writes. When a cluster has lost its majority for good, an operator runs Recover on one
-// surviving node, which becomes the only member. The last writes of the old cluster may be lost. So the journal, the
-// numbered list of changes that clients follow, may continue differently from what they have seen. To tell them, the next
-// leader begins a new timeline of the journal.
+// This file holds the records that a recovery writes. When a cluster has permanently lost its majority, an operator runs Recover
+// on one surviving node, which becomes the only member. The old cluster's last writes may be lost, so the registry's log may
+// diverge from what clients have already seen. To signal that to clients, the next leader begins a new timeline.
 
 var keyRecovered = []byte("dcann-recovered")
 
@@ -35,8 +34,8 @@ type RecoveryRecord struct {
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"`
 
-	// Position is the state's next journal position at the time of the recovery, and Applied is its Raft index.
-	// Everything up to there was committed. Later entries in the log may have been overwritten on the lost nodes.
+	// Position is the next position in the registry's log at the time of the recovery, and Applied is the state's applied Raft
+	// index. Everything up to there was committed. Later Raft entries may have been overwritten on the lost nodes.
 	Position uint64 `cbor:"4,keyasint,omitempty"`
 	Applied  uint64 `cbor:"5,keyasint,omitempty"`
 }
@@ -60,8 +59,8 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	if earlier != nil {
 		r.FormerMembers = earlier.FormerMembers
 
-		// If no timeline has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
-		// the earlier point from which the history may differ.
+		// If no timeline has begun since the earlier recovery, clients do not know of that recovery yet. So keep the earlier
+		// point of divergence.
 		if d.State.Timelines().Present().Began <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
 			r.Applied = min(r.Applied, earlier.Applied)
@@ -112,8 +111,7 @@ func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
 	return d.Log.Set(keyRecovered, data)
 }
 
-// appendConfiguration appends conf to the log, in a term that no other node has used. Before that, it records the
-// former members.
+// appendConfiguration records the former members, and then appends conf to the Raft log, in a term that no other node has used.
 func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
 	last, lastTerm := d.LogEnd()
 	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
@@ -139,7 +137,8 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer
 	return d.Log.StoreLog(entry)
 }
 
-// distantTerm returns a random term far above last. Lost members that still run and hold elections cannot reach it.
+// distantTerm returns a random term far above last. Dropped members that are still running cannot reach that term, however many
+// elections they hold.
 func distantTerm(last uint64) uint64 {
 	var b [4]byte
 	_, _ = rand.Read(b[:])    // never fails
@@ -147,9 +146,8 @@ func distantTerm(last uint64) uint64 {
 	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
 }
 
-// Divergence returns the journal position and the Raft index from which the current history may differ from what
-// clients saw before a restore or a recovery. diverged is false if there has been neither since the current timeline
-// of the journal began.
+// Divergence returns the position in the registry's log, and the Raft index, from which the current history may differ from what
+// clients saw before a restore or a recovery. diverged is false if neither has happened since the current timeline began.
 func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Present().Began
 	position = d.State.NextPosition()

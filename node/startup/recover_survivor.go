@@ -12,10 +12,11 @@ import (
 
 // Survivor describes the data of a node that is about to be recovered.
 type Survivor struct {
-	// Index and Term are those of the last entry in the node's Raft log or state. A recovery keeps all entries up to there.
+	// Index and Term identify the last entry in the node's Raft log or state. A recovery keeps all entries up to and including
+	// that one.
 	Index, Term uint64
 
-	// Country and Timelines come from the state. After a crash the state is behind the log, so the newest timeline can
+	// Country and Timelines are read from the state. After a crash the state is behind the Raft log, so the newest timeline can
 	// be missing. Both are empty if the node crashed before it first flushed its state.
 	Country   registry.Country
 	Timelines state.Timelines
@@ -39,7 +40,7 @@ func (d *Data) survivor() (Survivor, error) {
 	return s, err
 }
 
-// hasCheckpoint reports whether the state, or a log entry that it has not applied, has a signed checkpoint.
+// hasCheckpoint reports whether there is a signed checkpoint in the state, or in a Raft entry that is not applied yet.
 func (d *Data) hasCheckpoint() (bool, error) {
 	if log := d.State.Log(); log.Published() != nil || len(log.Former()) > 0 {
 		return true, nil

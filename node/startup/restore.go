@@ -26,7 +26,8 @@ import (
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if OnlyWaited(cfg, dir) {
-		// The empty files count as an interrupted restore from here on, so a crash cannot leave half of them.
+		// Create RestoringFile first, so that clearInterrupted deletes the empty Raft log and state. If it crashes halfway, the
+		// next restore deletes the rest.
 		if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
@@ -35,7 +36,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		return archive.Header{}, err
 	}
 
-	// The node must have neither a log nor a state.
+	// The node must have neither a Raft log nor a state.
 	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
 		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
 			"so empty the node first (dcann cluster reset --config FILE)", cfg.Dir)
@@ -80,8 +81,8 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dir))
 }
 
-// OnlyWaited reports whether dir has the empty log and state of a node that has run, but was never a member of a cluster.
-// It is false if anything cannot be read.
+// NeverJoined reports whether dir holds only the empty Raft log and state of a node that was started, but never became a member
+// of a cluster. It returns false if anything cannot be read.
 func OnlyWaited(cfg Config, dir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {
@@ -133,7 +134,7 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore. shared is that of fsm.Draft.
+// createRestoredLog creates an empty Raft log that records the restore. shared is fsm.Draft.SharedPrefix.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.Prefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
@@ -165,7 +166,7 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared 
 		return err
 	}
 
-	// The term comes last. No node starts on a log without a term, so none starts on a half-written log.
+	// The term is written last. A node does not start on a Raft log without a term, so it cannot start on a half-written one.
 	return db.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 

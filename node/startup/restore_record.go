@@ -20,17 +20,18 @@ var keyRestored = []byte("dcann-restored")
 type restoreRecord struct {
 	Index uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
-	Life  []byte `cbor:"3,keyasint"` // the restore ID: random, and new for each restore of each node
+	Life  []byte `cbor:"3,keyasint"` // random, and new for each restore of each node
 
-	// With lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
-	// restore ID (Life). It is nil while this node still waits for the others, and is set just before Raft starts.
+	// StartedWith lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
+	// RestoreID. It is nil while this node still waits for the others, and is set just before Raft starts.
 	With map[string][]byte `cbor:"4,keyasint,omitempty"`
 
-	// Position is the first position in the journal (the numbered list of all changes) whose entry the restore lacks. The old and
-	// the new history differ from there on.
+	// Position is the first position in the registry's log that the restored state lacks. The old and the new history differ from
+	// there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
 
-	// Edited is how many Raft indexes, up to Index, are not shared with the old history, because the restore has left out a write.
+	// Edited is nonzero if the restore left out a write. It is the number of Raft indexes, ending at Index, that differ from the
+	// old history.
 	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 
@@ -39,15 +40,15 @@ func (r *restoreRecord) sameBackup(other *restoreRecord) bool {
 	return other != nil && other.Index == r.Index && other.Hash == r.Hash
 }
 
-// restoreIDBytes is the length of restoreRecord.Life in bytes.
+// restoreIDBytes is the length of restoreRecord.RestoreID in bytes.
 const restoreIDBytes = 16
 
-// restoreRecord reads the record. It is nil if this node was not restored.
+// restoreRecord reads the stored restore record. It returns nil if this node was not restored.
 func (d *Data) restoreRecord() (*restoreRecord, error) {
 	return readRecord[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
 }
 
-// recordRestoredMembers sets r.With and stores r. It must be called before Raft starts.
+// recordRestoredMembers sets r.StartedWith and stores r. It must be called before Raft starts.
 func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
 	r.With = with
 	data, err := peerrpc.Encode(r)
@@ -66,7 +67,7 @@ func (d *Data) startRestoredAlone() error {
 	return d.recordRestoredMembers(record, map[string][]byte{d.node: record.Life})
 }
 
-// writeRestoreRecord writes the record into a new log.
+// writeRestoreRecord writes a restoreRecord for the backup h into a new Raft log.
 func writeRestoreRecord(log raft.StableStore, h archive.Header, shared *fsm.Prefix) error {
 	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, restoreIDBytes)}
 	if shared != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file makes nodes that were restored from a backup start together. A restored node has lost the writes that it
-// acknowledged after the backup, so it must not vote among nodes that kept running. Each restored node has a restoreRecord
-// with the backup's index and hash, and a random restore ID (the field Life). The field With is nil while the node waits.
-// When the node starts, it stores there the restore IDs of all nodes that start with it.
+// This file makes nodes that were restored from a backup start together. A restored node has lost the writes that it acknowledged
+// after the backup, so it must not vote among nodes that kept running. Each restored node has a restoreRecord with the backup's
+// index and hash, and a random RestoreID. The field StartedWith is nil while the node waits. When the node starts, it stores
+// there the restore IDs of all nodes that start with it.
 
 // awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
 // been restored from the same backup (see restoreRecord). On any other node it returns at once.
@@ -43,9 +43,10 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 	}
 }
 
-// highestTerm returns the highest term among the peers that were restored from the same backup. Each restore draws a random term,
-// and all must start in the same one. A leader of hashicorp/raft that meets a higher term steps down without adopting it, so a
-// distant voter with the highest term, whose votes always come too late, would depose each leader.
+// highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
+// but all nodes must start in the same term. The reason is that a hashicorp/raft leader which sees a higher term steps down
+// without adopting it. A distant voter with the highest term, whose votes always arrive too late, would therefore depose every
+// leader.
 func highestTerm(local *restoreRecord, replies []Answer) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
@@ -55,9 +56,9 @@ func highestTerm(local *restoreRecord, replies []Answer) (term uint64) {
 	return term
 }
 
-// checkPeersRestored judges one poll of all members. If this node may start Raft, with maps the name of each node that it
-// starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
-// that are missing. The error's kind is Invalid when waiting does not help.
+// checkPeersRestored evaluates one poll of all members. If this node may start Raft, with maps the name of each node that starts
+// with it to that node's restore ID. Otherwise with is nil, and waitingFor names the missing nodes. The error's kind is Invalid
+// when waiting does not help.
 func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.Life}
 
@@ -84,7 +85,7 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (wi
 			missing.Add(name, reply.Err)
 		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
-		case remote != nil && remote.With == nil && !local.sameBackup(remote): // waiting too, but with another backup
+		case remote != nil && remote.With == nil && !local.sameBackup(remote): // also waiting, but restored from another backup
 			return nil, nil, registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
@@ -102,7 +103,7 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (wi
 	return with, nil, nil
 }
 
-// errRestoredAlone is the error for the restored node name, whose peer other is running without that restore.
+// errRestoredAlone returns the error for a restored node (name) whose peer (other) is running and was not restored with it.
 func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+

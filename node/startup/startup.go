@@ -42,8 +42,8 @@ type startup struct {
 	others     *Others
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 
-	foundingAtPeer bool   // the last poll found a peer at which an operator requests the founding
-	reportedWait   string // what cfg.OnWait was told last
+	foundingAtPeer bool   // the last poll found a peer where an operator requests the bootstrap
+	reportedWait   string // the last reason passed to cfg.OnWait
 }
 
 // Ready is the result of Prepare: a node that may start Raft.
@@ -64,8 +64,8 @@ func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, erro
 	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
 
-// newStartup returns the startup of a node. process distinguishes this process from others with the same node name.
-// lifetime ends when the node closes.
+// newStartup returns a startup for the node. process distinguishes this process from others with the same node name. lifetime
+// ends when the node closes.
 func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
 	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.Forgot}
@@ -136,7 +136,7 @@ func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 
 // sendHello sends a hello to p, as a node that has not started Raft.
 func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) Answer {
-	const hasRun = false // this node does not speak for a running cluster
+	const hasRun = false // this node is not yet part of a running cluster
 	return b.others.Hello(ctx, p, hasRun)
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// A founder was missing for a while. A member of an existing cluster may have greeted it in that time, and it
-// may have lost its data since. So the wait before a founding begins again.
+// While a founding member is unreachable, a member of an existing cluster may send it a hello, and it may then lose its data. So
+// the wait before the bootstrap must start over.
 func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
@@ -29,8 +29,8 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	}
 }
 
-// A newcomer is told of a recovery when it is admitted. It may have been told of one before, in an admission
-// that got no further. It keeps the newest.
+// A joining node receives a recovery record when it is admitted. It may already hold one from an earlier admission that did not
+// complete. It keeps the newer record.
 func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 	t.Parallel()
 	early := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// This file decides which nodes count as members. A certificate does not show that, and neither do the settings: a removed node
-// keeps its certificate, and the settings still list it if it was a founder.
+// This file decides which nodes are treated as members. Neither a certificate nor the settings prove membership: a removed node
+// keeps its certificate, and the settings still list it if it was a founding member.
 
 // Trusts reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
 func (o *Others) Trusts(name string) bool {
@@ -19,21 +19,21 @@ func (o *Others) Trusts(name string) bool {
 		return o.Knows(name) // this node has no data yet
 	}
 
-	// A removal that is not committed can be rolled back.
+	// Also trust a member whose removal is not committed, because the removal can be rolled back.
 	if IsMember(o.data.Members(), name) {
 		return true
 	}
 
-	// The node may have joined while this one was away.
+	// The named node may have joined while this node was offline.
 	index, reported := o.reported.indexOf(name)
 	return reported && o.isCurrent(index)
 }
 
-// Believes reports whether this node acts on the named node's answer to a hello. Such an answer can name further voters, and
+// TrustsHelloReply reports whether this node acts on the named node's reply to a hello. Such a reply can name further voters, and
 // can make this node stop.
 //
-// Until a starting node has caught up, it also believes the nodes in its settings. Its data may be so old that they name no
-// current member.
+// Until a starting node has caught up, it also trusts the replies of the nodes in its settings, because its data may be so old
+// that they name no current member.
 func (o *Others) Believes(name string) bool {
 	return o.Trusts(name) || !o.caughtUp.Load() && o.isConfigured(name)
 }
@@ -44,7 +44,7 @@ func (o *Others) isCurrent(index uint64) bool {
 	return index >= own
 }
 
-// reportedVoters are the voters that other nodes have named in their answers to a hello.
+// reportedVoters holds the voters that other nodes have named in their hello replies.
 type reportedVoters struct {
 	mu      sync.Mutex
 	indexes map[string]uint64 // node name -> index of the newest configuration in which it was reported

@@ -7,13 +7,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file validates and applies acceptances. A strand is a part of a person's data that one provider stores. An
-// acceptance is the provider's signed statement that it stores the strand, or the withdrawal of such a statement.
+// This file validates and applies acceptances. A strand is a part of a person's data that one provider stores. An acceptance is
+// the provider's signed statement that it stores the strand, or the withdrawal of such a statement.
 //
-// A strand is either public, or granted: visible only to the parties that the passport's holder has chosen. Nothing
-// here may reveal a granted strand to anyone else.
+// A strand is either public or private: visible only to the parties that the passport's holder has chosen. Nothing here may
+// reveal a private strand to anyone else.
 
-// acceptingProvider is what validation knows of the provider that a statement names. It is zero for an unknown provider.
+// acceptingProvider holds the provider data that is needed to validate an acceptance. It is zero for an unknown provider.
 type acceptingProvider struct {
 	lineage *registry.Lineage
 	record  *registry.Record
@@ -23,8 +23,8 @@ type acceptingProvider struct {
 	keyring func() (registry.Keyring, error)
 }
 
-// validateAcceptance validates a statement that comes without a proof bundle. AcceptanceState.Check and
-// checkAcceptanceLimits list the kinds of error.
+// validateAcceptance validates an acceptance or withdrawal that has no proof bundle attached. For the error kinds, see
+// AcceptanceState.Check and checkAcceptanceLimits.
 func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 	if in.issuer != nil {
 		record, err := in.issuer.inForce()
@@ -68,9 +68,9 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 
-	// Look for a duplicate only if the signature is valid (env.Signature is the error of its check). Otherwise anyone
-	// could send an unsigned guess at a provider's statement, and the answer "duplicate" would confirm that the
-	// passport has this granted strand.
+	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Otherwise anyone could send
+	// an unsigned guess at a provider's statement, and a "duplicate" response would confirm that the passport has this private
+	// strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
 			return outcome{known: known}, err
@@ -89,7 +89,7 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 	}
 
 	next, err := last.Check(acc, env)
-	if err == nil && in.proposing { // only the strand's provider gets here, so these refusals reveal no granted strand
+	if err == nil && in.proposing { // only the strand's provider gets here, so these errors reveal no private strand
 		err = checkAcceptanceLimits(in, acc, provider, passport, strand)
 	}
 
@@ -100,21 +100,21 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 // applyAcceptance stores a valid statement and updates the passport's row. next is the strand's new acceptance state.
 func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow,
 	next registry.AcceptanceState) (Result, error) {
-	const firstEntry = 0 // the command writes only one journal entry
+	const firstEntry = 0 // the command writes only one log entry
 	res, err := a.storeAcceptance(acc, passport.ref, strand, next, firstEntry)
 	if err != nil {
 		return res, err
 	}
 
-	if strand.public() { // readers must not be able to observe a change of a granted strand
+	if strand.public() { // readers must not be able to observe a change to a private strand
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
 	}
 	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
 }
 
-// storeAcceptance stores a statement, appends its journal entry, and updates strand in memory. nth is the number of
-// journal entries that the current command has written before; it makes the salt of each entry different.
+// storeAcceptance stores a statement, appends its log entry, and updates strand in memory. nth is the number of log entries that
+// the current command has already written; it gives each entry a different salt.
 func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
@@ -122,9 +122,9 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 
 	count := next.Count - 1
 	if a.preservesAcceptances() {
-		// The statements about a strand are numbered, and the number is part of the key. The rules of cluster version 1 (the
-		// first cluster version) could reset a strand's count, so count may be in use already: skip to a free number.
-		// A cluster that is still at cluster version 1 overwrites the old row instead, because all its nodes must write alike.
+		// The statements about a strand are numbered, and the number is part of the key. Cluster version 1 could reset a strand's
+		// count, so count may be in use already: skip to a free number. A cluster that is still at version 1 overwrites the old
+		// row instead, because all its nodes must write the same rows.
 		var err error
 		count, err = a.firstUnused(count, key)
 		if err != nil {

@@ -8,16 +8,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a provider from filling the log with statements about one strand. Only the leader applies these
-// rules, before it proposes. So they need no cluster version, and statements that are under way at once can exceed the limit.
+// This file keeps a provider from filling the log with statements about one strand. Only the leader enforces these limits, before
+// it proposes a statement. So they need no cluster version, and concurrent statements can exceed the limit.
 
-// A strand takes at most strandStatements acceptances and withdrawals in any strandPeriod.
+// A strand may receive at most strandStatements acceptances and withdrawals in any strandPeriod.
 const (
 	strandStatements = 30
 	strandPeriod     = 24 * time.Hour
 )
 
-// checkAcceptanceLimits checks a statement that is otherwise valid. The error's kind is Forbidden or Quota.
+// checkAcceptanceLimits rejects an otherwise valid statement if a revoked provider accepts a strand (Forbidden), or if the strand
+// has reached its rate limit (Quota).
 func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider acceptingProvider, passport *record, strand *strandRow) error {
 	if provider.revoked && acc.Accepted {
 		return registry.Errorf(registry.Forbidden,
@@ -41,7 +42,7 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 		return nil
 	}
 
-	// A thief who has used up the limit must not keep the provider from accepting the strand again.
+	// If someone used up the limit with the provider's stolen key, the provider must still be able to accept the strand again.
 	ring, err := provider.keyring()
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 			acc.Strand, strandStatements, wait.Round(time.Second))}
 }
 
-// acceptanceAt reads the statement about a strand that has this number, counted from 0.
+// acceptanceAt reads a strand's acceptance or withdrawal by its number, counted from 0.
 func acceptanceAt(r reader, passport *record, strand *strandRow, number uint64) (row statementRow, found bool, err error) {
 	key := passport.ref.acceptance(strand.digest().Bytes(), number)
 	found, err = r.view(key, func(v []byte) error { return decodeRow(v, &row) })

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// placedStrand is a strand of a passport in xa, with a provider in home.
+// strandScenario is a passport in country xa with one strand, whose provider is registered in home.
 type placedStrand struct {
 	*network
 	home   *fixture
@@ -24,7 +24,7 @@ func placeStrand(n *network, home *fixture) *placedStrand {
 	return &placedStrand{network: n, home: home, vault: vault, alice: n.xa.createPassport(d), digest: d.Digest}
 }
 
-// send sends a new statement, with the bundle of a foreign provider.
+// send submits a new acceptance or withdrawal, with a bundle attached if the provider is foreign.
 func (s *placedStrand) send(accepted bool) (Result, error) {
 	s.advance(time.Second)
 	return s.xa.acceptFrom(s.home, s.vault, s.alice.id, s.digest, accepted)
@@ -60,7 +60,7 @@ func TestStatementsOfAStrandAreLimited(t *testing.T) {
 			t.Errorf("a statement with a wrong key: got %v, want a refusal that does not reveal the limit", err)
 		}
 
-		// The acceptance can be withdrawn once, and a void statement can be replaced once.
+		// At the limit, the provider can still withdraw once, and can once replace a statement that a key change has invalidated.
 		s.xa.mustSucceed(s.send(false))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(false)))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(true)))
@@ -90,7 +90,8 @@ func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
 	})
 }
 
-// A leader of an earlier release proposes what this one refuses. All nodes must apply it alike.
+// A leader of an earlier release may propose acceptances that this release would reject. Once they are committed, every node must
+// apply them.
 func TestCommittedAcceptancesIgnoreLimits(t *testing.T) {
 	n := newNetwork(t)
 	s := placeStrand(n, n.xa)

@@ -15,21 +15,21 @@ import (
 
 // This file generates random histories, and compares the store with the model of model_test.go.
 
-// actor does the same random acts to a fixture and to a model.
+// actor applies the same random actions to a fixture and to a model.
 type actor struct {
 	*fixture
 	m           *model
 	rt          *rapid.T
 	people      []*person
 	orgs        []*org
-	spare       []registry.Disclosure  // strands to be placed
-	operations  []*registry.Operation  // accepted, and candidates for a replay
-	acceptances []*registry.Acceptance // likewise
+	spare       []registry.Disclosure  // strands that operations may add to a passport
+	operations  []*registry.Operation  // accepted operations, which may be replayed
+	acceptances []*registry.Acceptance // accepted statements, which may be replayed
 
-	remembered provedSubjects // of a client that verifies all records at each checkpoint
+	remembered provedSubjects // the cache of a client that verifies all records at each checkpoint
 }
 
-// newActor returns a store and a model that both have a policy and two organisations.
+// newActor returns an actor whose store and model both have a policy and two organisations.
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	fx := fixtureOn(rt, openMem(rt, fs))
 
@@ -56,8 +56,7 @@ func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	return a
 }
 
-// openReplica opens a store that sweeps as many rows per entry as the actor's. It brings the log and the map up
-// to date in small steps.
+// openReplica opens a store with the same sweep limit as the actor's. The store updates its Merkle trees in small chunks.
 func (a *actor) openReplica(fs vfs.FS) *Store {
 	s := openMem(a.rt, fs)
 	s.writer.sweeps = a.store.writer.sweeps
@@ -65,9 +64,9 @@ func (a *actor) openReplica(fs vfs.FS) *Store {
 	return s
 }
 
-// send applies op to both and compares the verdicts. Half of the time, op is checked first, as a leader does.
-// Otherwise it is applied right away, as if it came from a leader with another state. Then there may be a
-// seal before it in the same entry, or after it.
+// send applies op to the store and to the model, and compares the results. Half of the time, op is checked first, as a leader
+// does. Otherwise it is applied directly, as if it came from a leader with a different state. Its Raft entry may then also have a
+// seal before or after it.
 func (a *actor) send(p *person, op *registry.Operation) {
 	a.rt.Helper()
 	at := a.m.nextTime(a.now)
@@ -114,8 +113,8 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	}
 }
 
-// proposeSealed applies a command as one entry with a seal before it, after it, or both. The second seal of
-// an entry is refused.
+// proposeSealed applies a command in one Raft entry with a seal before it, after it, or both. It checks that a second seal in the
+// entry is rejected.
 func (a *actor) proposeSealed(before, after bool, c Command) Result {
 	a.rt.Helper()
 	seal := SealProposal().Command()
@@ -138,7 +137,7 @@ func (a *actor) proposeSealed(before, after bool, c Command) Result {
 	return results[0]
 }
 
-// seal seals the journal.
+// seal appends a seal to the log of both the store and the model.
 func (a *actor) seal() {
 	at := a.m.nextTime(a.now)
 	r := a.propose(SealProposal().Command())[0]
@@ -150,7 +149,7 @@ func (a *actor) seal() {
 	a.m.sweep(at)
 }
 
-// nextPolicy puts another version of the policy in force.
+// nextPolicy submits the next version of the policy.
 func (a *actor) nextPolicy() {
 	at := a.m.nextTime(a.now)
 	next := *a.m.policy
@@ -162,7 +161,7 @@ func (a *actor) nextPolicy() {
 	a.m.sweep(at)
 }
 
-// oneOf draws the number of an element, so that a failing history is printed briefly.
+// oneOf draws a random element by its index, which keeps the output for a failing history short.
 func oneOf[T any](t *rapid.T, from []T, label string) T {
 	return from[rapid.IntRange(0, len(from)-1).Draw(t, label)]
 }
@@ -232,15 +231,15 @@ func (a *actor) act() {
 	default:
 		ds, sent := a.drawStrands(p)
 		r := p.record(ds...)
-		if rapid.IntRange(0, 5).Draw(a.rt, "rotate") == 0 { // the weaker keys make themselves stronger
+		if rapid.IntRange(0, 5).Draw(a.rt, "rotate") == 0 { // reverse the keys' ranking
 			slices.Reverse(r.Rotation)
 		}
 		a.send(p, a.signOp(p, registry.Update, k, noUndo, r, sent...))
 	}
 }
 
-// expireDisclosures removes all strands from some passports, with their weakest keys. It lets time pass until the
-// disclosures are due. Then it sends a few of them again at once, while others still wait for the sweep.
+// expireDisclosures removes all strands from some passports, signing with their weakest keys, and advances the clock until the
+// disclosures expire. Then it immediately resends a few disclosures, while others still await the sweep.
 func (a *actor) expireDisclosures() {
 	a.createRandomPassport()
 	a.createRandomPassport()
@@ -255,8 +254,7 @@ func (a *actor) expireDisclosures() {
 	}
 }
 
-// sendAgain places strands of a passport again, with their disclosures. It chooses strands that have been
-// accepted or withdrawn.
+// sendAgain updates a passport with strands that were accepted or withdrawn earlier, and resends their disclosures.
 func (a *actor) sendAgain() {
 	if len(a.people) == 0 {
 		return
@@ -331,7 +329,7 @@ func (a *actor) sendStatus(o *org) {
 	}
 }
 
-// sendAcceptance has o sign for a random strand, which is often not its own.
+// sendAcceptance makes o sign a statement about a random strand, which often belongs to another provider.
 func (a *actor) sendAcceptance(o *org) {
 	if len(a.people) == 0 || len(a.spare) == 0 {
 		return
@@ -340,7 +338,7 @@ func (a *actor) sendAcceptance(o *org) {
 	a.applyAcceptance(o, a.signAcceptance(o, p.id, d.Digest, rapid.Bool().Draw(a.rt, "accept")))
 }
 
-// accept has the right provider accept or withdraw a strand that p shows.
+// accept picks one of p's visible strands, and makes its provider accept or withdraw it.
 func (a *actor) accept(p *person) {
 	v := a.record(p.id)
 	if len(v.Strands) == 0 {
@@ -447,8 +445,8 @@ func (a *actor) runRandomHistory() {
 	})
 }
 
-// The state after a random history agrees with the model, and the content hash agrees with a scan. The same
-// entries give the same bytes when they are cut into other batches and commits.
+// The state after a random history agrees with the model, and the content hash agrees with a scan. The same Raft entries produce
+// the same bytes however they are split into batches and commits.
 func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

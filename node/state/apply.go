@@ -13,9 +13,9 @@ import (
 
 // This file is the core of the state machine: it applies committed Raft entries and commits their writes to Pebble.
 //
-// An entry holds a batch of commands. Each accepted command writes rows, and most also append to the journal, the
-// registry's change feed. Around the commands runs the sweep: a bounded amount of scheduled work, such as deleting
-// expired data. All of it uses registry time, which is the leader's clock as recorded in the entry.
+// An entry holds a batch of commands. Each accepted command writes rows, and most also append to the registry's log. The sweep
+// runs before and after the commands: a bounded amount of scheduled work, such as deleting expired data. All of it uses registry
+// time, which is the leader's clock as recorded in the entry.
 
 // ApplyBatch applies committed entries in order. It returns one list of results per entry, with one result per
 // command. The list of a configuration entry is empty.
@@ -71,7 +71,7 @@ type applier struct {
 	batch   *Batch
 	command int             // index of the current command in batch
 	budget  int             // how many more rows the entry may sweep
-	now     registry.Millis // registry time of the entry and of all journal entries that it appends
+	now     registry.Millis // registry time of the Raft entry and of all log entries that it appends
 }
 
 // applyEntry applies one Raft entry and returns the result of each of its commands. batch comes from decodeEntries.
@@ -127,7 +127,7 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 	return results, a.w.setRow(keyCounters, &a.counters)
 }
 
-// skipped returns the results of an entry that was applied before: one error per command.
+// skipped returns the results for an entry that was already applied: one error per command.
 func skipped(e *Entry) ([]Result, error) {
 	if e.Configuration {
 		return nil, nil
@@ -152,7 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// A newer release would first have raised the cluster version, and this node would have stopped there.
+		// This is damage, not a command of a newer release: that release would first have raised the cluster version, which stops
+		// this node.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -180,7 +181,7 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	return res, nil
 }
 
-// errWriteConflict is the result of a command that the leader checked against a record which has changed since.
+// errWriteConflict is the result of a command whose record changed after the leader had validated the command.
 var errWriteConflict = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
@@ -200,11 +201,11 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt for a journal entry of the current command. An entry publishes only a salted hash
-// of its signed object, so that nobody can confirm a guess at the object.
+// salt returns the salt for a log entry of the current command. An entry publishes only a salted hash of its signed object, so
+// that nobody can confirm a guess at the object.
 //
-// The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, the
-// byte nth is appended to the input.
+// The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, the byte nth is
+// appended to the input.
 func (a *applier) salt(nth byte) [32]byte {
 	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // at full capacity, so append copies it
 	b := binary.BigEndian.AppendUint64(seed, uint64(a.command))
@@ -214,7 +215,7 @@ func (a *applier) salt(nth byte) [32]byte {
 	return sha256.Sum256(b)
 }
 
-// entrySpec describes a journal entry to append.
+// entrySpec describes a log entry to append.
 type entrySpec struct {
 	typ      registry.EntryType
 	subject  registry.SubjectKey // set for a passport or strand
@@ -225,7 +226,7 @@ type entrySpec struct {
 	omitSalt bool // do not store the salt
 }
 
-// appendEntry appends the journal entry for a signed object, and returns its position and registry time.
+// appendEntry appends the log entry for a signed object, and returns its position and registry time.
 func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis) {
 	salt := a.salt(e.nth)
 	row := journalRow{object: e.object, entry: JournalEntry{
@@ -237,12 +238,12 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 	return a.appendRow(row), a.now
 }
 
-// appendRow appends a row to the journal and returns its position.
+// appendRow appends a row to the registry's log and returns its position.
 func (a *applier) appendRow(row journalRow) (position uint64) {
 	position = a.counters.NextPosition
-	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the journal ends
+	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the log ends
 
-	// Note for commit which readers to wake. Most ignore a seal, the periodic entry with the Merkle map's root.
+	// Record which readers commit must wake. Most readers ignore seals, the periodic entries with the Merkle map's root.
 	if row.entry.Type == registry.EntrySeal {
 		a.w.sealed = true
 	} else {
@@ -254,7 +255,7 @@ func (a *applier) appendRow(row journalRow) (position uint64) {
 	return position
 }
 
-// commitment returns SHA-256(salt ‖ compact JWS), without copying the text.
+// commitment returns SHA-256(salt ‖ compact JWS), without assembling the JWS in memory.
 func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 	signature := append(make([]byte, 0, 128), '.')
 	signature = base64.RawURLEncoding.AppendEncode(signature, m.Signature())
@@ -267,7 +268,7 @@ func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 	return sum
 }
 
-// markChanged marks a record as changed, so that the next commit invalidates cached answers about it.
+// markChanged marks a record as changed, so that the next commit invalidates its cached responses.
 func (a *applier) markChanged(r ref) { a.w.changed = append(a.w.changed, r) }
 
 // resultOf dereferences known. It returns the zero Result for nil.
@@ -283,9 +284,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 
 // commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
-// Readers cache answers, and tag each with the version counters of the records that it was built from (a Stamp).
-// So the order matters: first write the rows, then increment the counters, then publish the applied index. A reader
-// that has waited for an index then never mistakes an older cached answer for a current one.
+// Readers cache responses, and tag each with the version counters of the records that it was built from (a Stamp). So the order
+// matters: first write the rows, then increment the counters, then publish the applied index. A reader that has waited for an
+// index then never mistakes an older cached response for a current one.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed
@@ -302,8 +303,8 @@ func (a *applier) commit() error {
 		a.versions.bump(slotOf(r))
 	}
 
-	// Bump the policy's version before the new state is visible, so that a reader that has waited for this index
-	// does not use an answer that was cached under the old policy.
+	// Bump the policy's version before the new state is visible, so that a reader that has waited for this index does not use a
+	// response that was cached under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}
@@ -317,7 +318,7 @@ func (a *applier) commit() error {
 	}
 
 	a.w.reset()
-	a.Store.hashes.add(a.hashes...) // first, because HashAt must know the visible index
+	a.Store.hashes.add(a.hashes...) // before the index is visible, so that HashAt can find it
 	a.hashes = a.hashes[:0]
 
 	next := a.pending
@@ -326,8 +327,8 @@ func (a *applier) commit() error {
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
 
-	// Increment the policy's counter once more. A reader that ran between the first increment and the line above has
-	// tagged its answer with the new counter, although it still saw the old policy.
+	// Bump the policy's version once more. A reader that ran between the first bump and the line above has tagged its response
+	// with the new version, although it still saw the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}

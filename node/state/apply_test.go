@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An empty store has no policy. Both the leader's check and Apply refuse an operation then, and nothing is written.
+// An empty store has no policy. Both Check and ApplyBatch then reject an operation, and nothing is written.
 func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -48,7 +48,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, rec, d)
 	first := fx.mustApply(p, op)
 
-	// Journal positions 0 to 3 are the policy, and the provider's create, its status "pending" and its accreditation.
+	// Log positions 0 to 3 hold the policy, the provider's create, its "pending" status and its accreditation.
 	switch {
 	case first.ID != op.ID:
 		t.Errorf("result of the create: ID = %v, want %v", first.ID, op.ID)
@@ -139,7 +139,7 @@ func TestAcceptance(t *testing.T) {
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
 
-	// Current reports whether a cached view may still be served.
+	// IsCurrent reports whether a cached view may still be served.
 	if fx.store.Current(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
@@ -184,8 +184,8 @@ func TestAcceptance(t *testing.T) {
 // errorOf returns only the error of a call.
 func errorOf(_ Result, err error) error { return err }
 
-// If a provider moves or is suspended, every strand placed with it shows that, and cached views of them are
-// not current any more.
+// If a provider changes its URL or is suspended, the strands that it stores reflect the change, and their cached views become
+// stale.
 func TestProviderMovesAndIsSuspended(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -219,8 +219,8 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// An organisation's status follows the registry's status statements and its own changes of name. Each change is
-// journaled.
+// An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
+// log entry.
 func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -250,7 +250,7 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	fx.mustRecover(&o.person, firstKey, renamed.Name, o.orgRecord())
 	wantOrgStatus(registry.OrgActive)
 
-	// A status cannot name the undone operation, and a revocation is final.
+	// A status statement cannot refer to the undone operation, and a revocation is final.
 	fx.now += 1000
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, renamed.Name, registry.OrgActive, 1)))
 
@@ -258,7 +258,7 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	wantOrgStatus(registry.OrgRevoked)
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
 
-	// In the journal, operations and changes of status are numbered separately.
+	// In the log, operations and status changes are numbered separately.
 	entries, err := fx.store.Journal(first, 100)
 	must(t, err)
 
@@ -298,7 +298,8 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// The store keeps Raft's membership configuration, but outside the state hash.
+// The store saves Raft's membership configuration without changing the state hash. The cluster version can neither be lowered nor
+// exceed MaxClusterVersion.
 func TestConfigurationAndClusterVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

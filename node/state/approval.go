@@ -10,21 +10,22 @@ import (
 
 // This file checks an approval: an organisation's update, together with the status statement that accredits it.
 //
-// An approval is no command of its own, so it needs no cluster version. It becomes two ordinary commands in one Raft entry.
-// ApplyBatch judges each of them alone, so the leader must know in advance that it accepts both. "Approvals" in DESIGN.md and in
-// node/cluster/DESIGN.md says how.
+// An approval is not a command type, so it needs no cluster version. It becomes two ordinary commands in one Raft entry.
+// ApplyBatch validates each command separately, so the leader must know in advance that both will be accepted. See "Approvals" in
+// DESIGN.md and in node/cluster/DESIGN.md.
 
-// ApprovalRequest is the type under which Parse takes an approval, and under which a follower forwards one. It never stands in a
-// Raft entry.
+// ApprovalRequest is the command type that identifies an approval to Parse, and when a follower forwards it to the leader. It
+// never appears in a Raft entry.
 const ApprovalRequest CommandType = 255
 
-// Approval is an update and the active status that names it. Only Parse makes one.
+// Approval is an organisation's update operation, paired with the "active" status statement that accredits it. Only Parse creates
+// an Approval.
 type Approval struct {
 	update *registry.Operation
 	status *registry.StatusStatement
 }
 
-// Message implements registry.Signed. It returns the status.
+// Message implements registry.Signed. It returns the status statement's message.
 func (a *Approval) Message() jws.Message { return a.status.Message() }
 
 // Bytes implements registry.Signed. It returns a wire.Approval as JSON.
@@ -61,13 +62,15 @@ func parseApproval(raw []byte) (registry.Signed, error) {
 	return &Approval{update: update, status: status}, nil
 }
 
-// Approval returns the approval for which c is a placeholder, or nil. Propose the result of Store.ApprovalCommands in its place.
+// Approval returns the approval if c is a placeholder for one, and otherwise nil. Do not propose a placeholder: propose the
+// commands from Store.ApprovalCommands instead.
 func (c *Command) Approval() *Approval {
 	a, _ := c.object.(*Approval)
 	return a
 }
 
-// checkApproval is Check for an approval. The proposal's command is a placeholder, because other writes may come first.
+// checkApproval implements Check for an approval. The proposal's command is only a placeholder, because other writes may be
+// applied before the approval is proposed.
 func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Result, error) {
 	_, known, err := s.ApprovalCommands(a, now)
 	if err != nil || known != nil {
@@ -76,8 +79,8 @@ func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Resu
 	return Proposal{Command{Type: TickCommand, object: a}}, nil, nil
 }
 
-// ApprovalCommands validates an approval. It returns exactly one of: its two commands, the status's original result if the
-// approval is a duplicate, or an error as Check does.
+// ApprovalCommands validates an approval. It returns exactly one of: the approval's two commands, the status statement's original
+// result if the approval is a duplicate, or an error as Check does.
 //
 // ApplyBatch accepts both commands if they form a batch whose Time is now, and if no operation, status or policy is applied
 // between this call and that batch. The caller must ensure both.
@@ -97,7 +100,7 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 	in := trial.inputs()
 	in.proposing = true
 
-	// The status is judged against the state after the update. If the update is known, that is the present state.
+	// Validate the status against the state after the update. If the update is a duplicate, that is the current state.
 	out, err := validateOperation(in, a.update)
 	if _, err := trial.applyOutcome(out, err); err != nil {
 		return nil, nil, err
@@ -115,8 +118,8 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 	}, nil, nil
 }
 
-// newTrial returns an applier for a dry run of an organisation's operation, in an entry with the time now. It shares nothing with
-// ApplyBatch, and its writes stay in memory.
+// newDryRun returns an applier that tries an organisation's operation as if in a Raft entry with the time now. It shares nothing
+// with ApplyBatch, and its writes stay in memory.
 func (s *Store) newTrial(cur *visibleState, snap snapshot, now registry.Millis) *applier {
 	return &applier{
 		Store:   &Store{counters: cur.counters},

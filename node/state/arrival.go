@@ -26,19 +26,21 @@ import (
 
 const (
 	maxPageBytes   = 256 << 10      // limit for the encoded items of one page
-	stagingTimeout = 24 * time.Hour // staged rows are purged if no further page comes for this long
+	stagingTimeout = 24 * time.Hour // staged rows are purged if no further page arrives for this long
 
-	// carriedPosition is the Position of an operation that another country accepted. It has no journal entry here.
+	// carriedPosition is the Position of an operation that another country accepted. Such an operation has no entry in this
+	// registry's log.
 	carriedPosition = math.MaxUint64
 )
 
-// arrivalPage is the content of an ArrivalCommand: one page of a history. The page with Last completes the arrival.
+// arrivalPage is the content of an ArrivalCommand: one page of a passport's history. The page whose Last is set completes the
+// arrival.
 type arrivalPage struct {
 	_      struct{} `cbor:",toarray"`
 	ID     registry.ID
 	Name   registry.OpID // name of the arrival statement
 	Move   int           // number of the passport's earlier moves
-	Chain  merkle.Hash   // the source's hash chain over the history; tells two histories of a passport apart
+	Chain  merkle.Hash   // the source's hash chain; distinguishes two histories of one passport
 	From   uint64        // number of items in earlier pages
 	Pieces []historyItem
 	Last   *lastPage
@@ -54,7 +56,7 @@ type historyItem struct {
 	Move *moveRow
 }
 
-// lastPage has the data that completes an arrival, in addition to the staged rows.
+// lastPage holds the data that completes an arrival, in addition to the staged rows.
 type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
 	Lineage  lineageRow // summary of the history, as of the time when the source closed the passport
@@ -72,9 +74,8 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. It returns the record that remains from an
-// earlier stay here (or nil), and in away the progress of staging. If this arrival is complete already, known is its
-// original result.
+// checkAllowed checks that the passport may arrive with this move. rec is the record left from an earlier stay in this registry,
+// or nil. away holds the staging progress. If this arrival is already complete, known is its original result.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -85,11 +86,12 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	case rec == nil && c.ID.Country() == in.policy.Country: // a later create would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
-	case rec == nil: // its first stay here
+	case rec == nil: // the passport has never been in this registry
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
-		// The passport resides here, or has left again after this move. Only a retry of its arrival is no error.
+		// The passport resides here, or has left again after this move. That is an error, unless the request is a retry of its
+		// arrival.
 		known, err = knownArrival(in, rec, c.Name)
 		if known == nil && err == nil {
 			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
@@ -107,8 +109,8 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	return rec, away, nil, err
 }
 
-// knownArrival detects a duplicate: if the passport's current stay here began with the arrival statement of this
-// name, it returns the original result. Otherwise it returns nil.
+// knownArrival detects a duplicate. If the named arrival statement is the one that last brought the passport to this registry, it
+// returns the original result. Otherwise it returns nil.
 func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	if rec == nil || rec.arrivals() == 0 {
 		return nil, nil
@@ -144,7 +146,7 @@ func (rec *record) arrivals() int {
 	return len(rec.lineage.Moves)
 }
 
-// isCarried reports whether an operation came with the passport when it arrived.
+// isCarried reports whether operation seq was imported when the passport arrived, rather than accepted here since.
 func (rec *record) isCarried(seq uint64) bool {
 	return rec.arrivals() > 0 && seq <= rec.lineage.Moves[rec.arrivals()-1].Seq
 }
@@ -186,7 +188,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 		return nil, known, err
 	}
 
-	// If the passport has lived here before, its history must extend the one that left.
+	// If the passport was registered here before, its history must extend the history that it left with.
 	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
 		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
 			"passport moved abroad", l.ID)
@@ -211,7 +213,8 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
-	// The bundle lists the closing proofs of earlier moves. For the present move, its own proofs are the closing proof.
+	// The bundle lists the closing proofs of earlier moves. The closing proof of the current move is built from the bundle's own
+	// proofs.
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 
@@ -287,8 +290,8 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 	return all, nil
 }
 
-// fill skips the items that are staged already, and adds as many of the others as fit into the page. It adds last
-// if all items are in and there is room.
+// fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit and there
+// is still room, it also sets c.Last to last.
 func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
@@ -308,7 +311,7 @@ func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) e
 	return err
 }
 
-// errStaged is the result of each page but the last.
+// errPartiallyStaged is the result of every page of an arrival except the last.
 var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
 	"far: send the same request again to continue")
 
@@ -357,14 +360,15 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// stage writes the rows of an item. They may replace rows from an earlier stay of the passport.
+// stage writes the rows of one history item. They may overwrite rows from an earlier time that the passport spent in this
+// registry.
 func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
 
-	// If an earlier stay has left a row for this operation, its journal entry here loses its salt below. Once the row
-	// is overwritten, an erasure could no longer find that entry.
+	// If this operation already has a row from before the passport left, remove the salt from its log entry now. Once the row is
+	// overwritten, an erasure could not find that entry.
 	old := operationRow{Position: carriedPosition}
 	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
 		return err
@@ -431,7 +435,7 @@ func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) 
 	return parsed, err
 }
 
-// arrive writes the record's row, the journal entry of the arrival, and one more entry for each imported statement.
+// arrive writes the record's row, the arrival's log entry, and one more log entry for each imported statement.
 func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result, error) {
 	l := parsed.lineage
 	move := &last.Move
@@ -449,7 +453,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		if acc := parsed.statements[i]; acc != nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
-			if s.Accepted != nil { // continue the count of an earlier stay
+			if s.Accepted != nil { // continue the count from before the passport left
 				next.Count += s.Accepted.Count
 			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {

@@ -12,8 +12,9 @@ import (
 // These tests cover edge cases of an arrival, the last step of a passport's move between countries. See move_test.go
 // for the steps.
 
-// A copy of xa that has never seen the passport must refuse its return from xb. Otherwise the arrival would stage
-// pages, the identifier could then be created here, and the purge of the pages would destroy the new record.
+// A copy of registry xa that has never seen the passport must reject its return from xb. Otherwise the arrival would stage
+// history pages, the same identifier could then be created in that registry, and purging the staged pages would destroy the new
+// record.
 func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
@@ -78,7 +79,7 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	n.move(alice, n.xa, n.xb)
 	n.xb.mustUpdate(alice, firstKey, alice.record(d.Digest), d)
 
-	// The log of xa still has the old acceptance. It must neither count nor break the proof.
+	// The log of xa still has the old acceptance. It must be ignored, and must not break the proof.
 	for _, hop := range []struct{ from, to *fixture }{{n.xb, n.xa}, {n.xa, n.xc}} {
 		n.move(alice, hop.from, hop.to)
 		found, _ := n.resolve(n.newResolver(), alice, noError)
@@ -88,8 +89,8 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	}
 }
 
-// A provider's statement must not be older than its last one. The old country cannot abuse that rule to block a
-// withdrawal.
+// A provider's statement must not be older than its previous one. A passport's old country must not be able to abuse that rule to
+// block a withdrawal.
 func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")

@@ -9,13 +9,12 @@ import (
 
 // This file defines the content of a Raft entry, a Batch of commands, and its encoding.
 //
-// A command usually carries one signed object from a client. Applying it appends an entry to the journal, the
-// registry's change feed.
+// A command usually carries one signed object from a client. Applying it appends an entry to the registry's log.
 
 // Limits of one Raft entry.
 const (
 	MaxCommands   = 1024
-	MaxBatchBytes = 512 << 10 // all commands together, as Command.Size counts
+	MaxBatchBytes = 512 << 10 // the sum of Command.Size over all commands
 	MaxPins       = 8         // per command
 	maxEncoded    = MaxBatchBytes + 64*MaxCommands
 )
@@ -23,9 +22,9 @@ const (
 // batchVersion is the first byte of an encoded batch.
 const batchVersion = 1
 
-// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head (its
-// newest operation) at that time. If the head has changed when the command is applied, the command is rejected with
-// Result.Moved, and the leader must check it again.
+// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head (its newest
+// operation) at that time. If the head has changed when the command is applied, the command is rejected with Result.PinChanged,
+// and the leader must check it again.
 type Pin struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID
@@ -52,8 +51,8 @@ func (c *Command) Size() int {
 	return n
 }
 
-// Batch is the content of one Raft entry: the leader's time, a random seed, and 1 to MaxCommands commands. The
-// commands have at most MaxBatchBytes together. All nodes derive the same salts for the journal's hashes from Seed.
+// Batch is the content of one Raft entry: the leader's time, a random seed, and 1 to MaxCommands commands, which total at most
+// MaxBatchBytes. From Seed, all nodes derive the same salts for their log entries.
 type Batch struct {
 	Time     registry.Millis
 	Seed     [32]byte
@@ -70,20 +69,20 @@ type batchBody struct {
 
 // Result is the result of one command.
 type Result struct {
-	// Err is nil, or the reason why the command was rejected. It has a kind of package registry.
+	// Err is nil, or the reason why the command was rejected. It wraps a registry.Kind.
 	Err error
 
-	// Index is the Raft index at which the result holds: that of the entry, or the applied index at which Check
-	// found a duplicate. A node that has applied Index shows what the result describes.
+	// Index is the Raft index of the command's entry or, for a duplicate that Check found, the applied index at that time. Reads
+	// on a node that has applied Index reflect the result.
 	Index uint64
 
-	// Known means that the object is a duplicate. ID, Op, Seq and Position then describe the original.
+	// Duplicate means that the object was already stored. ID, Op, Seq and Position then describe the original.
 	Known bool
 
-	// In these two cases Err is set, and the leader must check the request and propose it again.
+	// If either of these is true, Err is set, and the leader must check the request and propose it again.
 	//
-	// Moved means that a Pin failed, so nothing was applied. More means that the command stored one page of the
-	// history of a passport that arrives from another country, and that other pages remain.
+	// PinChanged means that a Pin failed, so nothing was applied. MorePages means that the command stored one page of the history
+	// of a passport that arrives from another country, and that other pages remain.
 	Moved bool
 	More  bool
 
@@ -92,10 +91,10 @@ type Result struct {
 
 	ID       registry.ID   // the record concerned; empty if there is none
 	Op       registry.OpID // name of the signed object; empty if nothing was signed
-	Seq      uint64        // JournalEntry.Seq, the policy version, the cluster version, or a timeline's epoch
-	Position uint64        // position in the journal; 0 for a policy and for a command without a journal entry
+	Seq      uint64        // LogEntry.Seq, the policy version, the cluster version, or a timeline number
+	Position uint64        // position in the log; 0 for a policy and for a command without a log entry
 
-	// Epoch says which history Index and Position belong to: it changes when the cluster is restored from a
+	// TimelineNumber identifies the timeline to which Index and Position belong. It changes when the cluster is restored from a
 	// backup. It is 0 at cluster version 1.
 	Epoch uint64
 }
@@ -135,7 +134,6 @@ type UnknownVersionError struct {
 	Got, Want uint64
 }
 
-// Error implements error.
 func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("%s %d is not known to this release, which knows up to %d: upgrade this node", e.What, e.Got, e.Want)
 }
@@ -148,7 +146,6 @@ type UnreadableError struct {
 	Intact bool   // the object's signature is valid, so it was not damaged
 }
 
-// Error implements error.
 func (e *UnreadableError) Error() string {
 	if e.Intact {
 		return fmt.Sprintf("the registry has accepted a validly signed object (%s) that this release cannot read: %s; "+
@@ -163,8 +160,8 @@ func (c *Command) unreadable(why error) error {
 	return &UnreadableError{What: c.Type, Why: why.Error(), Intact: intact}
 }
 
-// DecodeBatch decodes the output of Encode. It checks sizes before it allocates memory for them. The error either
-// wraps an *UnknownVersionError or says how the entry is damaged. In both cases the node must stop.
+// DecodeBatch decodes the output of Batch.Encode. It checks sizes before it allocates memory for them. The error either wraps an
+// *UnknownVersionError or says how the entry is damaged. In both cases the node must stop.
 func DecodeBatch(data []byte) (*Batch, error) {
 	switch {
 	case len(data) == 0:

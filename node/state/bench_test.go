@@ -24,13 +24,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// createGenerator makes create operations of the usual form: one strand, in a record padded to 8 digests. Their
-// entropy is that of real operations.
+// createGenerator generates typical create operations: one strand, plus decoys that bring the record to 8 digests. They have the
+// same entropy as real operations.
 type createGenerator struct {
 	rng       *rand.ChaCha8
 	providers []registry.ID
 	iat       int64
-	signed    bool // otherwise the signatures are random, so only their proposer applies the operations
+	signed    bool // if false, signatures are random bytes, so only the proposing node can apply the operations
 }
 
 func (g *createGenerator) bytes(n int) []byte {
@@ -118,8 +118,8 @@ func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 	return ids
 }
 
-// reportCPUTime reports the processor time of the whole process per operation. Other processes do not change it.
-// It includes what Pebble does in the background.
+// reportCPUTime reports the whole process's CPU time per operation, including Pebble's background work. Other processes do not
+// affect it.
 func reportCPUTime(b *testing.B) func() {
 	used := func() time.Duration {
 		var u syscall.Rusage
@@ -130,8 +130,7 @@ func reportCPUTime(b *testing.B) func() {
 	return func() { b.ReportMetric(float64(used()-before)/float64(b.N), "cpu-ns/op") }
 }
 
-// benchRows returns how many passports the benchmarks of a large state have: DCANN_BENCH_PASSPORTS or, if
-// that is not set, def.
+// benchRows returns the number of passports for benchmarks of a large state: DCANN_BENCH_PASSPORTS, or def if that is not set.
 func benchRows(b *testing.B, def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil {
 		return n
@@ -149,8 +148,8 @@ func BenchmarkApplyCreates(b *testing.B) {
 	fx.benchCreates(b, 2, false)
 }
 
-// BenchmarkApplySealedCreates seals the journal after every 1,024 creates, in a state that has passports
-// already. Compare it with the benchmark "open", which makes no seals.
+// BenchmarkApplySealedCreates applies creates to a populated state, with a seal after every 1,024 creates. The sub-benchmark
+// "open" makes no seals, for comparison.
 func BenchmarkApplySealedCreates(b *testing.B) {
 	for _, c := range []struct {
 		name  string
@@ -169,14 +168,14 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 		seed := byte(6)
 
 		b.Run(c.name, func(b *testing.B) {
-			seed++ // each run makes other passports
+			seed++ // each run creates different passports
 			fx.benchCreates(b, seed, c.seals)
 		})
 		must(b, s.Close())
 	}
 }
 
-// benchCreates applies b.N creates as a follower does, 256 an entry and 4 entries a call.
+// benchCreates applies b.N creates as a follower does, with 256 creates per Raft entry and 4 entries per call.
 func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
 	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()},
 		signed: true}
@@ -233,8 +232,8 @@ func BenchmarkDisk(b *testing.B) {
 	}
 }
 
-// BenchmarkPublished measures a state whose published checkpoint is one seal old: the time to open it, and the cost of
-// the bundle of a random passport.
+// BenchmarkOpenAndBundle measures the time to open a state whose published checkpoint is one seal behind, and the cost of
+// building a random passport's bundle.
 func BenchmarkPublished(b *testing.B) {
 	dir := filepath.Join(b.TempDir(), "state")
 	s, err := Open(dir, Options{})

@@ -13,13 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file builds proof bundles. A bundle proves a record to a client that does not trust this node. It
-// has the record's signed history, and Merkle proofs that tie the history to the published checkpoint.
+// This file builds proof bundles. A bundle proves a record to a client that does not trust this node. It contains the record's
+// signed history, and Merkle proofs that tie the history to the published checkpoint.
 //
-// Each accepted change is a journal entry, and a leaf of the Merkle log. The Merkle map has one value for each subject
-// (a record, a strand of a passport's data, or the policy). That value, the opening, has the number of the subject's
-// leaves and a hash chain over them. A seal is a leaf with the root of the map, and a checkpoint is the signed root
-// of a log that ends in a seal. So a proof leads from the checkpoint to the seal, to the opening, to the history.
+// Each accepted change is a log entry, and a leaf of the log's Merkle tree. The Merkle map has one value for each subject (a
+// record, a strand of a passport's data, or the policy). That value, the opening, holds the number of the subject's leaves and a
+// hash chain over them. A seal is a leaf with the root of the map, and a checkpoint is the signed root of a log that ends in a
+// seal. So a proof leads from the checkpoint to the seal, to the opening, to the history.
 
 // ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
@@ -44,9 +44,9 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 
 // SubjectBundle returns the proof of the published map's entry for any subject. The error's kind is Unavailable.
 //
-// The bundle contains no signed objects. Anyone can read subjects from the log, and a provider's statement about a
-// strand would tell them which passport has the strand. The exceptions are public: the policy comes with its history,
-// and the root zone (the list of all registries) with its last entry.
+// The bundle contains no signed objects, because anyone can read subjects from the log, and a provider's statement about a strand
+// would reveal which passport has the strand. There are two exceptions, both public: the policy's bundle includes its history,
+// and the root zone's bundle includes its last entry.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -63,17 +63,17 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 	})
 }
 
-// prover builds one bundle. It reads the current rows, which may be newer than the seal, so it uses only as many
-// entries of a history as the sealed map counts. Keeping a snapshot of the seal's rows would delay erasure.
+// prover builds one bundle. It reads the current rows, which may be newer than the published seal, so it limits each history to
+// the entry count in the published map. Keeping a database snapshot from the time of the seal instead would delay erasure.
 type prover struct {
 	committed
 	country registry.Country
 	pub     *Publication // the checkpoint that the proofs lead to
 	bundle  *proof.Bundle
 	bytes   int          // total size of the entries in bundle
-	step    func() error // see Log.Bundle
+	step    func() error // called for each entry and strand; an error aborts the proof
 
-	// Only for Log.Bundles.
+	// These fields are used only by Log.Bundles.
 	omitPolicy bool                        // the policy is proved in a separate bundle
 	providers  map[registry.ID]proof.Bytes // cache of the providers' map proofs
 }
@@ -103,7 +103,7 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 // errSuperseded means that the database has a newer checkpoint, so the rows of the older map may be gone.
 var errSuperseded = errors.New("a newer checkpoint was published while the proof was being built")
 
-// proveUnder is one attempt of prove, on a snapshot of the database.
+// proveUnder makes one attempt to build the bundle for the checkpoint pub, on a database snapshot.
 func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bundle, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
@@ -134,7 +134,7 @@ func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error)
 	return trees.Prove(p, *p.pub.subjects, subject)
 }
 
-// journal reads an entry of the journal, which must exist.
+// readLogRow reads the log entry at position, which must exist.
 func (p *prover) journal(position uint64) (row journalRow, err error) {
 	found, err := p.view(journalKey(position), func(v []byte) (err error) {
 		row, err = decodeJournal(position, v)
@@ -146,7 +146,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 	return row, err
 }
 
-// entry returns a signed object with the time and the salt of its journal entry.
+// entry pairs a signed object (compact) with the time and the salt of its log entry at position.
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	row, err := p.journal(position)
 	if err == nil && row.entry.Salt == nil {
@@ -203,7 +203,8 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	return p.contents(rec, opening.Count-1, opening, q) // each leaf of a passport is an operation
 }
 
-// contents adds the requested version and the strands, which follow the history. seq is the last sealed operation.
+// contents adds the parts of the bundle that follow the history: the requested version and the strands. seq is the record's last
+// published operation.
 func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q proof.Query) (err error) {
 	if q.Version != "" {
 		seq, err = p.version(rec, q.Version)
@@ -226,7 +227,8 @@ func unknownEntries(parameter string, from, count uint64) error {
 			"retry with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
-// version selects the operation op as the version that the bundle shows, and returns its seq. op must be sealed.
+// version selects the operation op as the version that the bundle shows, and returns its seq. It returns a NotFound error unless
+// op is published.
 func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	seq, found, err := findOperation(p, rec, op)
 	if found && err == nil {
@@ -277,7 +279,8 @@ func (p *prover) policies(from uint64) error {
 // pageBytes is the total size of signed objects at which a page ends. It leaves room for the strands and their proofs.
 const pageBytes = proof.MaxBundle / 4
 
-// history adds one page of the entries of a record that has count leaves, skipping the first from leaves.
+// history adds one page of a record's history, starting after the first from leaves. count is the record's total number of
+// published leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
 	w, err := p.seek(rec, from)
 	if err != nil {
@@ -311,8 +314,8 @@ func (p *prover) add(e proof.Entry) {
 // strands adds the strands of the record version seq, and their providers. It includes the public strands and the
 // strands whose disclosures the client has sent (known).
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
-	// Fast path: seq is the current version, no disclosures of older versions are stored (Kept), and the client has
-	// sent none. The record's row then has all strands, in the right order.
+	// Fast path: seq is the current version, no disclosures of older versions are stored (rec.Kept), and the client has sent
+	// none. The record's row then holds all strands, in the right order.
 	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 {
 		for i := range rec.Strands {
 			if s := &rec.Strands[i]; s.public() {
@@ -351,7 +354,8 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) e
 	return nil
 }
 
-// strand adds one strand with its provider's last sealed statement, and the provider if it is registered here.
+// strand adds one strand with its provider's last published statement. It also adds the provider's proof if the provider is
+// registered here.
 func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if err := p.step(); err != nil {
 		return err
@@ -373,8 +377,8 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived):
 			// The statement was made before the passport moved abroad and returned. It is no longer valid, so omit it.
 		case !found || row.Position >= uint64(p.pub.Size):
-			// The rules of the first cluster version could reset the count of a strand's statements. A verifier would
-			// reject the numbers of such a strand's leaves, so omit the strand.
+			// Cluster version 1 could reset a strand's statement count. A verifier would reject the leaf numbers of such a
+			// strand, so omit the strand.
 			return nil
 		default:
 			last, err := p.entry(row.Position, row.Message.message().Compact())

@@ -7,16 +7,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// historyCursor iterates over the entries of a record in journal order. It counts the leaves that it has passed.
+// historyCursor iterates over a record's entries in log order. It counts the leaves that it has passed.
 type historyCursor struct{ operations, orgStatuses uint64 }
 
 func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 
-// seek returns the cursor after the first from leaves of a record.
+// seek returns a cursor positioned after the first from leaves of a record.
 //
-// A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its
-// effective status, so its cursor walks from the nearer end. A client that remembers the history starts near
-// the newest entry.
+// A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its effective
+// status, so its cursor walks from the nearer end. A client that has cached the history asks for a position near the newest
+// entry.
 func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 	if rec.lineage.Kind == registry.Passport {
 		return historyCursor{operations: from}, nil
@@ -41,7 +41,7 @@ func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 	return w, err
 }
 
-// next returns the next operation or status statement, whichever comes first in the journal. One must exist.
+// next returns the next operation or status statement, whichever comes first in the log. The cursor must not be at the end.
 func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
 	var op *operationRow
 	if w.operations <= rec.lineage.Seq {
@@ -108,10 +108,10 @@ func (w *historyCursor) back(p *prover, rec *record) error {
 	return p.step()
 }
 
-// secondLeaf returns the salt of the second journal entry that an operation has if it changed its organisation's status.
-// Otherwise it returns nil.
+// secondLeaf returns the salt of an operation's second log entry, or nil if there is none. An operation has a second entry only
+// if it changed its organisation's status.
 func (p *prover) secondLeaf(rec *record, seq uint64, op *operationRow) (salt *proof.Bytes32, err error) {
-	var second journalRow // stays empty if the operation is the last entry of the journal
+	var second journalRow // stays empty if the operation is the last log entry
 	_, err = p.view(journalKey(op.Position+1), func(v []byte) (err error) {
 		second, err = decodeJournal(op.Position+1, v)
 		return err

@@ -14,8 +14,8 @@ import (
 // Each step is a leaf in the Merkle log of the country where it happened. A bundle proves the history only up to the
 // seal, the last leaf of this registry's published log. The stored record may be newer than that.
 
-// movedRecord adds the proof of a passport that has a transfer operation. sealed.Count is the number of its leaves in
-// this registry's log up to the seal. q.From is the number of steps, in all countries, that the client has already.
+// movedRecord adds the proof of a passport that has a transfer operation. sealed.Count is the number of its leaves in this
+// registry's published log. q.From is the number of history steps, across all countries, that the client already has.
 func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage
@@ -79,7 +79,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	return p.contents(rec, last.Seq, sealed, q)
 }
 
-// steps adds one page of the first count steps, skipping the first from steps.
+// steps adds one page of a moved passport's history steps. It skips the first from steps, and stops after step number count.
 func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64
@@ -117,7 +117,7 @@ func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err 
 	case step.Type == registry.EntryArrived:
 		move, err = loadMove(p, rec.ref, step.Move)
 		e = proof.Entry{Time: rec.lineage.Moves[step.Move].Arrived, Salt: move.ArrivedSalt, JWS: move.Arrival}
-	case rec.isCarried(step.Seq): // accepted abroad, so its salt is not in this registry's journal
+	case rec.isCarried(step.Seq): // accepted abroad, so its salt is not in this registry's log
 		err = mustRead(p, rec.ref.salt(step.Seq), (*[32]byte)(&e.Salt))
 	default:
 		return p.entry(op.Position, e.JWS)

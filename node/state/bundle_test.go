@@ -48,7 +48,7 @@ func (fx *fixture) unpublished() proof.Checkpoint {
 	return c
 }
 
-// publish seals the journal and publishes the seal.
+// publish appends a seal and publishes its checkpoint.
 func (fx *fixture) publish() {
 	fx.t.Helper()
 	fx.seal()
@@ -62,10 +62,10 @@ func (fx *fixture) bundle(id registry.ID, q proof.Query) (*proof.Bundle, error) 
 	return fx.store.Log().Bundle(context.Background(), id, q, func() error { return nil })
 }
 
-// provedSubjects is what a verifier has proved so far.
+// provedSubjects caches the subjects that a verifying client has proved so far.
 type provedSubjects map[merkle.Key]*proof.Subject
 
-// fetchAndVerify fetches all pages that are not in m yet, verifies them, and adds the result to m. version names an
+// fetchAndVerify fetches the part of a record's proof that m lacks, verifies it, and adds the result to m. version names an
 // earlier version of the record to prove as well, or is empty.
 func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version registry.OpID) *proof.Answer {
 	fx.t.Helper()
@@ -98,8 +98,8 @@ func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version regi
 	return a
 }
 
-// publishAndProve checks that all records can still be proved under the last checkpoint, whatever has
-// happened since. Then it publishes another one. Under that, the proofs must say what the state's views say.
+// publishAndProve checks that all records can still be proved against the last checkpoint, despite later writes. Then it
+// publishes a new checkpoint, and checks that the proofs against it match the store's views.
 func (a *actor) publishAndProve() {
 	var ids []registry.ID
 	for _, o := range a.orgs { // providers first
@@ -140,7 +140,7 @@ func (a *actor) publishAndProve() {
 	}
 }
 
-// auditLog replays the published log as an auditor does. What the state accepts, an auditor must accept.
+// auditLog replays the published log as an auditor does. An auditor must accept everything that the state machine has accepted.
 func auditLog(s *Store) error {
 	p := s.Log().Published()
 	b, err := s.Log().SubjectBundle(context.Background(), merkle.PolicyKey(string(s.Policy().Country)))
@@ -153,7 +153,7 @@ func auditLog(s *Store) error {
 	return cmp.Or(err, r.Add(leaves...), r.End())
 }
 
-// Nothing that happens after a checkpoint changes its bundles: not later seals, and not a restart.
+// The bundles of a published checkpoint are unchanged by later writes, seals and restarts.
 func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -212,7 +212,7 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	}
 }
 
-// flipBit flips a bit in the first row with this prefix. Pebble's checksums stay right.
+// flipBit flips a bit in the first row with this prefix. It writes through Pebble, so Pebble's checksums stay valid.
 func (fx *fixture) flipBit(prefix string, at int) {
 	fx.t.Helper()
 	it, err := fx.store.db.NewIter(&pebble.IterOptions{LowerBound: []byte(prefix), UpperBound: prefixEnd([]byte(prefix))})
@@ -258,11 +258,11 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	fx.seal()
 	c := fx.unpublished()
 
-	// A checkpoint is refused if there is a later seal, or if it shares its entry with another command.
+	// A checkpoint is rejected if there is a later seal, or if it shares its Raft entry with another command.
 	fx.wantRefused(registry.Conflict, fx.propose(overtaken)[0].Err)
 	fx.wantRefused(registry.Invalid, fx.propose(fx.checkpointCommand(c), TickProposal().Command())[0].Err)
 
-	// One with a wrong signature or root stops the node.
+	// A checkpoint with a wrong signature or root stops the node.
 	forged := fx.checkpointCommand(c)
 
 	// The log has 3 leaves: the policy and two seals. Changing this size breaks the signature.
@@ -291,7 +291,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	old := fx.store.Log().Published()
 	fx.seal()
 	late := fx.checkpointCommand(fx.unpublished())
-	epoch := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
+	timeline := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
 
 	for range 2 { // the second time after reloading from disk
@@ -305,12 +305,12 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 
 	fx.publish()
 	if got := fx.store.Log().Published().Origin; old.Origin != "registry.example/qm" ||
-		got != proof.Origin("registry.example", testCountry, epoch) {
-		t.Errorf("got the origins %s and then %s, want registry.example/qm and then the one of epoch %d", old.Origin, got, epoch)
+		got != proof.Origin("registry.example", testCountry, timeline) {
+		t.Errorf("got the origins %s and then %s, want registry.example/qm and then the one of epoch %d", old.Origin, got, timeline)
 	}
 }
 
-// A checkpoint that is never replaced keeps nothing of an erased record in the files.
+// Even if no newer checkpoint is published, the old checkpoint does not keep an erased record's data in the files.
 func TestOldSnapshotDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -347,7 +347,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	for i := range proof.MaxEntries + 5 {
 		fx.now += hourMillis
 		fx.mustUpdate(alice, firstKey, alice.record())
-		if i%2 == 0 { // pending, and active again
+		if i%2 == 0 { // makes the provider pending, and then active again
 			vault.name = "Vault " + strconv.Itoa(i)
 			fx.mustUpdate(&vault.person, firstKey, vault.orgRecord())
 			fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
@@ -366,14 +366,15 @@ func TestLongHistoriesHavePages(t *testing.T) {
 
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 2})
 
-	// Queries that begin within an operation, or beyond the end, are refused.
+	// A query is rejected if it starts between the two leaves of one operation, or beyond the end of the history.
 	for _, q := range []proof.Query{{From: 1}, {From: 10_000}, {PolicyFrom: 2}} { // the create has two leaves
 		_, err := fx.bundle(vault.id, q)
 		fx.wantRefused(registry.Conflict, err)
 	}
 }
 
-// A page of an organisation's history is the same from whichever end the cursor comes, and a late page reads only late entries.
+// A page of an organisation's history is the same whether the cursor seeks from the start or from the end. A page near the end
+// reads only the last entries.
 func TestOrganisationBundleFromEachEntry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -421,7 +422,7 @@ func TestOrganisationBundleFromEachEntry(t *testing.T) {
 	}
 }
 
-// Whatever a holder names as provider, the passport can be proved. Granted strands are never in a bundle.
+// A passport can be proved whatever records its strands name as providers. Private strands are omitted from its bundle.
 func TestStrandsInBundles(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -457,7 +458,7 @@ func TestStrandsInBundles(t *testing.T) {
 		t.Errorf("got %+v, want the four public strands of the version, and no word of the vault", a.Version.Strands)
 	}
 
-	// Somebody who has the disclosure can still look the granted strand up.
+	// A client that has the disclosure can still look up the private strand.
 	subject := merkle.StrandKey(string(alice.id), granted.Text)
 	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)

@@ -5,9 +5,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// SizeFor returns the size that the published log needs for Bundle to show every write that this node has applied. Only the
-// entries that the bundle depends on count: those of the policy, of the record, and of the acceptances and local providers of the
-// strands that it shows. A private strand counts only if q discloses it, or a wait for the log would reveal its changes.
+// RequiredSize returns the size that the published log must reach before Bundle reflects every write that this node has applied.
+// It considers only the entries that the bundle depends on: the policy, the record, and the acceptances and local providers of
+// the strands shown. It considers a private strand only if q discloses it, because otherwise the wait for publication would
+// reveal the strand's changes.
 func (l Log) SizeFor(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
@@ -21,7 +22,7 @@ func (l Log) SizeFor(id registry.ID, q proof.Query) (uint64, error) {
 	if err != nil || rec == nil {
 		return last + 1, err
 	}
-	last = max(last, rec.Position) // which includes the acceptances of public strands
+	last = max(last, rec.Position) // rec.Position covers the acceptances of public strands
 
 	providers, err := publicProviders(r, rec, q.Version != "")
 	if err != nil {
@@ -48,7 +49,7 @@ func (l Log) SizeFor(id registry.ID, q proof.Query) (uint64, error) {
 	return last + 1, nil
 }
 
-// lastPolicyPosition returns the position of the newest policy in the journal, or 0 if it has none. policy may be nil.
+// lastPolicyPosition returns the log position of the newest policy, or 0 if the log has no policy entry. policy may be nil.
 func lastPolicyPosition(r reader, policy *registry.Policy) (uint64, error) {
 	var first uint64
 	found, err := r.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })
@@ -61,7 +62,8 @@ func lastPolicyPosition(r reader, policy *registry.Policy) (uint64, error) {
 	return row.Position, err
 }
 
-// lastAcceptancePosition returns the position of the last statement about a strand in force, or 0 if there is none.
+// lastAcceptancePosition returns the log position of the last acceptance or withdrawal of one of the record's current strands, or
+// 0 if there is none.
 func lastAcceptancePosition(r reader, rec *record, digest registry.Digest) (uint64, error) {
 	strand := rec.strand(digest)
 	if strand == nil || strand.Accepted == nil {
@@ -73,7 +75,8 @@ func lastAcceptancePosition(r reader, rec *record, digest registry.Digest) (uint
 	return row.Position, err
 }
 
-// publicProviders returns the providers of a record's public strands. With past, it includes those of earlier versions.
+// publicProviders returns the providers of a record's public strands. If past is true, it includes the strands of earlier record
+// versions.
 func publicProviders(r committed, rec *record, past bool) (map[registry.ID]bool, error) {
 	providers := map[registry.ID]bool{}
 	if past {

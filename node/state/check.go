@@ -22,12 +22,11 @@ func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
-// withIndex completes known, the result of a duplicate, with the applied index and the epoch.
-// It passes err and a nil result through.
+// withIndex adds the applied index and the timeline number to known, the result of a duplicate. It passes err and a nil result
+// through.
 //
-// The index must cover the rows in which the duplicate was found. cur may be older than those rows, so the index is
-// read from the database. The epoch can come from cur, because a leader begins a new timeline before it
-// accepts any write.
+// The index must cover the rows in which the duplicate was found. cur may be older than those rows, so the index is read from the
+// database. The timeline number can come from cur, because a leader begins a new timeline before it accepts any write.
 func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err
@@ -43,15 +42,14 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// Check validates o on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of:
-// a proposal, the original result if o is a duplicate, or an error.
+// Check validates o on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of: a proposal,
+// the original result if o is a duplicate, or an error.
 //
-// The answer reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is
-// up to date.
+// The result reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is up to date.
 //
 // The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher cluster version, and
-// Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,
-// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also get Quota.
+// Internal if the store fails. Otherwise it is a kind listed by the rule for the object's type: Lineage.Check,
+// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also fail with Quota.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	if a, ok := o.(*Approval); ok {
 		return s.checkApproval(a, now)
@@ -76,7 +74,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	in := inputs{checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, epoch: cur.timelines.Present().Epoch, keyring: s.Keyring, proved: &s.proved}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
-		// The record usually does not exist, and Bloom filters tell that without reading from the disk.
+		// The record usually does not exist, which Bloom filters can show without a disk read.
 		r := &bloomReader{db: s.db}
 		defer r.close()
 		in.reader = r
@@ -98,7 +96,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		return Proposal{}, known, err
 	}
 
-	// Validation can ask for another command, such as one with only the verified facts of a large proof.
+	// Validation may substitute another command, such as one that carries only the verified facts of a large proof.
 	if out.replacement != nil {
 		return Proposal{*out.replacement}, nil, nil
 	}
@@ -112,9 +110,9 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	return Proposal{c}, nil, nil
 }
 
-// ClusterVersionProposal returns a proposal to raise the cluster version. Propose it only when every member supports it:
-// a node that does not support it stops. The error's kind is Invalid for a version that this release does not
-// know, and Conflict for one that is not above the current one.
+// ClusterVersionProposal returns a proposal to raise the cluster version. Propose it only when every member supports that
+// version, because any other node stops. The error's kind is Invalid if this release does not support the version, and Conflict
+// if it is not higher than the current version.
 func (s *Store) ClusterVersionProposal(clusterVersion uint32) (Proposal, error) {
 	switch now := s.ClusterVersion(); {
 	case clusterVersion > MaxClusterVersion:

@@ -31,7 +31,7 @@ type commandSpec struct {
 	// and everything else that is stored about the statements.
 	space byte
 
-	// entries are the types of entry that these statements append to the journal, the registry's change feed.
+	// entries lists the log entry types that these statements append.
 	entries []registry.EntryType
 }
 
@@ -44,7 +44,7 @@ func specOf(t CommandType) *commandSpec {
 	return &commands[i]
 }
 
-// CommandOf returns the type of command that carries signed objects with this typ header, or 0 if there is none.
+// CommandForTyp returns the type of command that carries signed objects with this JWS typ header, or 0 if there is none.
 func CommandOf(typ string) CommandType {
 	i := slices.IndexFunc(commands, func(r commandSpec) bool { return r.typ == typ && typ != "" })
 	if i < 0 {
@@ -81,8 +81,8 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	before := a.counters.ClusterVersion
 	a.counters.ClusterVersion = clusterVersion
 
-	// From cluster version 2 on, the journal has timelines: each restore from a backup begins a new one, at the point where
-	// the histories diverge. The first timeline has no predecessor, and simply begins here.
+	// From cluster version 2 on, the log has timelines: each restore from a backup begins a new one, at the point where the
+	// histories diverge. The first timeline has no predecessor, and simply begins here.
 	if before < 2 {
 		if _, err := a.beginTimeline(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err
@@ -97,7 +97,7 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 		}
 	}
 
-	// From VersionWithLog on, each policy has a journal entry, so that clients can verify it. Add one for the policy in force.
+	// From VersionWithLog on, each policy has a log entry, so that clients can verify it. Add an entry for the current policy.
 	if before < VersionWithLog && clusterVersion >= VersionWithLog && a.pending.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)
 		if err != nil {

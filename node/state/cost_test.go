@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// In a large registry, each of these calls may wait for the disk. If a count falls, lower its budget.
+// A bundle has a budget of store calls, because in a large registry each call may wait for the disk. If a count falls, lower its
+// budget.
 func TestCostOfBundleInStoreCalls(t *testing.T) {
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")
@@ -59,7 +60,7 @@ func TestCostOfCreateInStore(t *testing.T) {
 		pending = pending[1:]
 	}
 
-	// The cheapest create leaves out the refilling of pools and the growth of buffers.
+	// Take the minimum over all creates, to exclude the refilling of pools and the growth of buffers.
 	allocations := math.Inf(1)
 	for len(pending) > 0 {
 		allocations = min(allocations, testing.AllocsPerRun(1, create))

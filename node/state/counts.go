@@ -10,22 +10,23 @@ import (
 // This file counts the records, for metrics. The counts are local to a node: no rule reads them, and no hash covers them.
 // counts_passports.go and counts_organisations.go keep them up to date.
 
-// Counts says how many records a registry has. The caller must not modify its maps.
+// RecordCounts holds a registry's record counts. The caller must not modify its maps.
 type Counts struct {
-	// Passports has the number of passports for each status. It is nil until all are counted.
+	// Passports is the number of passports by status. It is nil until all passports are counted.
 	Passports map[registry.Status]int64
 
-	// Organisations has the number of organisations for each accreditation status, and under "deactivated" the number
-	// whose record is deactivated. It is nil until all are counted, and the fields below are then zero.
+	// Organisations is the number of organisations by accreditation status. Those with a deactivated record are listed under
+	// "deactivated". It is nil until all organisations are counted, and the fields below are then zero.
 	Organisations map[string]int64
 
-	// Applications is how many organisations wait for the operator: they are pending, or declare a use that is not accredited.
+	// Applications is the number of organisations that await the operator's decision: they are pending, or declare a use that is
+	// not accredited.
 	Applications int64
-	// OldestApplication is when the longest of these waits began, or 0 if none waits.
+	// OldestApplication is the time of the oldest undecided application, or 0 if there is none.
 	OldestApplication registry.Millis
 }
 
-// Counts returns the counts from memory. Those of organisations are as of the last call of UpdateCounts.
+// Counts returns the record counts from memory. The organisation counts are as of the last call to UpdateCounts.
 func (s *Store) Counts() Counts {
 	var counts Counts
 	if published := s.orgCounts.published.Load(); published != nil {
@@ -35,16 +36,16 @@ func (s *Store) Counts() Counts {
 	return counts
 }
 
-// UpdateCounts does a few milliseconds of counting. Call it again soon while more is true, and otherwise now and then. It
-// reads nothing unless an organisation has changed, or the first count is unfinished. After an error, the next call repeats
-// the step. The store must not be read-only.
+// UpdateCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while more is true, and
+// otherwise periodically. It reads nothing unless an organisation has changed, or the initial count is unfinished. After an
+// error, the next call repeats the step. The store must not be read-only.
 func (s *Store) UpdateCounts() (more bool, err error) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 
 	moreOrganisations, err := s.orgCounts.update(s.db)
 	if err != nil {
-		s.orgCounts.published.Store(nil) // no count is better than an outdated one
+		s.orgCounts.published.Store(nil) // report no counts rather than outdated ones
 		return false, fmt.Errorf("cannot count the organisations: %w", err)
 	}
 	if s.visible.Load().passports.complete {
@@ -61,18 +62,18 @@ func (s *Store) UpdateCounts() (more bool, err error) {
 	return true, nil
 }
 
-// recordClass is the kind and the status of a record, as their codes in a row. It is zero if there is no record.
+// recordClass holds a record's kind and status, as the numeric codes that its row stores. It is zero if there is no record.
 type recordClass struct{ kind, status uint8 }
 
-// classOf reads only the first bytes of a row of spaceRecord. value may be nil.
+// classOf extracts the recordClass from the first bytes of a spaceRecord row, without decoding the rest. value may be nil.
 func classOf(value []byte) recordClass {
 	if len(value) == 0 {
 		return recordClass{}
 	}
 
-	heads := "\x88\x89" // CBOR's heads of the arrays recordRow and lineageRow
+	heads := "\x88\x89" // the CBOR array headers of recordRow and lineageRow
 	if value[0] == movedVersion {
-		heads = "\x82" + heads // movedRow
+		heads = "\x82" + heads // the CBOR array header of movedRow
 	}
 	codes, ok := bytes.CutPrefix(value[1:], []byte(heads))
 	if !ok || len(codes) < 2 || int(codes[0]) >= len(kindCodes) || int(codes[1]) >= len(statusCodes) {
@@ -83,7 +84,7 @@ func classOf(value []byte) recordClass {
 
 func (c recordClass) is(kind registry.RecordKind) bool { return kindCodes[c.kind] == kind }
 
-// recordWrite is a write to a row of spaceRecord.
+// recordWrite describes a write to a spaceRecord row by the record's class before and after it.
 type recordWrite struct {
 	ref           ref
 	before, after recordClass

@@ -18,19 +18,20 @@ import (
 // organisationsPerStep is how many organisations one call of UpdateCounts reads.
 const organisationsPerStep = 64
 
-// organisationCounter counts the organisations in memory. It reads each once after the store was opened, and again when it
-// has changed. To know whether one waits takes parsing two versions of its record, which ApplyBatch should not have to do.
+// organisationCounter counts the organisations in memory. It reads each organisation once after the store is opened, and again
+// whenever it changes. This runs outside ApplyBatch, because finding out whether an organisation awaits the operator requires
+// parsing two versions of its record.
 type organisationCounter struct {
 	published atomic.Pointer[Counts] // nil until each organisation was read once
 
 	mu      sync.Mutex
-	changed map[ref]struct{} // written since queue was filled; nil before the first update
+	changed map[ref]struct{} // organisations written since queue was filled; nil before the first update
 
 	// Store.counting guards the rest.
-	queue   []ref                   // to be read
-	status  map[ref]string          // the key in totals; nil until the organisations are listed
-	totals  map[string]int64        // see Counts.Organisations
-	waiting map[ref]registry.Millis // since when
+	queue   []ref                   // organisations that are still to be read
+	status  map[ref]string          // each organisation's key in totals; nil until list has run
+	totals  map[string]int64        // see RecordCounts.Organisations
+	waiting map[ref]registry.Millis // when each undecided application was made
 }
 
 // noteWrites marks the organisations among these committed writes as changed.
@@ -57,10 +58,10 @@ func (c *organisationCounter) takeChanged() []ref {
 	return changed
 }
 
-// update reads the next organisations of the queue, and publishes the counts at its end.
+// update reads the next few organisations in the queue, and publishes the counts once the queue is empty.
 func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
 	if len(c.queue) == 0 {
-		c.queue = c.takeChanged() // also before list, so that no write falls between the two
+		c.queue = c.takeChanged() // must precede the first list too, so that no write is missed
 	}
 	if c.status == nil {
 		if err := c.list(db); err != nil {
@@ -109,7 +110,7 @@ func (c *organisationCounter) list(db pebble.Reader) error {
 	return nil
 }
 
-// count reads one organisation, and replaces what was counted for it.
+// count reads one organisation, and replaces its earlier contribution to the counts.
 func (c *organisationCounter) count(r reader, of ref) error {
 	org, err := loadRecord(r, of.id())
 	if err != nil {
@@ -150,7 +151,8 @@ func (c *organisationCounter) publish() {
 	c.published.Store(counts)
 }
 
-// waitingSince returns since when an organisation waits for the operator, as dcann org queue shows it, or 0 if it does not.
+// waitingSince returns the time since which an organisation has awaited the operator's decision, as dcann org queue shows it. It
+// returns 0 if the organisation is not waiting.
 func waitingSince(r reader, org *record) (registry.Millis, error) {
 	status := org.OrgStatus
 	switch {

@@ -11,17 +11,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Passports are too many to count at each start. So each commit adjusts their tally, and stores it in a local row.
+// There are too many passports to count at each start. So each commit adjusts a running tally, and stores it in a node-local row.
 //
-// Earlier releases leave that row alone while they change the records. The row therefore names the content hash for which it
-// is right. If the state has another hash, the passports are counted anew, by short scans that run beside ApplyBatch.
+// Earlier releases change records without updating that row. The row therefore records the content hash for which it is valid. If
+// the state has another hash, the passports are recounted, in short scans that run concurrently with ApplyBatch.
 
 // recordsPerScan is how many records one scan reads.
 const recordsPerScan = 1024
 
-// passportTally counts the passports before a cursor. The zero value has counted nothing.
+// passportTally counts the passports whose keys sort before the cursor next. The zero value has counted nothing.
 type passportTally struct {
-	counts   [5]int64 // by the index in statusCodes
+	counts   [5]int64 // indexed like statusCodes
 	next     ref      // the first record that is not counted, unless complete is set
 	complete bool
 }
@@ -34,7 +34,7 @@ func (t *passportTally) add(class recordClass, n int64) {
 	}
 }
 
-// adjust counts a write. It returns false if the record is beyond the cursor.
+// adjust updates the tally for a write. It returns false, and changes nothing, if the record is beyond the cursor.
 func (t *passportTally) adjust(w recordWrite) bool {
 	if !t.covers(w.ref) {
 		return false
@@ -59,7 +59,8 @@ func (t *passportTally) byStatus() map[registry.Status]int64 {
 // tallyBytes is the length of the row of a complete tally.
 const tallyBytes = 1 + 32 + 8*len(passportTally{}.counts)
 
-// encode returns the row keyPassports: version 1 ‖ content hash 32 ‖ counts, 8 each ‖ the cursor, unless the tally is complete.
+// encode returns the value of the keyPassports row: version (1 byte) ‖ content hash (32) ‖ counts (8 each) ‖ cursor. A complete
+// tally has no cursor.
 func (t *passportTally) encode(content [32]byte) []byte {
 	row := make([]byte, 0, tallyBytes)
 	row = append(row, rowVersion)
@@ -73,7 +74,8 @@ func (t *passportTally) encode(content [32]byte) []byte {
 	return row
 }
 
-// loadPassportTally returns the stored tally if it is right for the state, and otherwise one that has counted nothing.
+// loadPassportTally returns the stored tally if it matches the state's content hash. Otherwise it returns an empty tally, so that
+// the passports are recounted.
 func loadPassportTally(r reader, applied appliedRow) (t passportTally, err error) {
 	if applied.Index == 0 {
 		return passportTally{complete: true}, nil
@@ -99,7 +101,7 @@ func loadPassportTally(r reader, applied appliedRow) (t passportTally, err error
 // passportScan collects the writes that the iterator of a running scan does not see.
 type passportScan struct{ missed []recordWrite }
 
-// tallyPassports counts the writes since the last commit, and adds the tally's row to them.
+// tallyPassports updates the passport tally for the pending writes, and adds the tally's row to the same commit.
 func (a *applier) tallyPassports() {
 	tally := &a.pending.passports
 	for _, w := range a.w.records {
@@ -108,7 +110,7 @@ func (a *applier) tallyPassports() {
 			a.passportScan.missed = append(a.passportScan.missed, w)
 		}
 	}
-	a.w.add(keyPassports, tally.encode(a.w.content.bytes())) // the old value of a local row is in no hash
+	a.w.add(keyPassports, tally.encode(a.w.content.bytes())) // no hash covers a local row, so its old value need not be read
 }
 
 // beginPassportScan returns an iterator over the records that are not counted yet, for finishPassportScan.
@@ -125,7 +127,8 @@ func (s *Store) beginPassportScan() (*pebble.Iterator, error) {
 	return it, nil
 }
 
-// finishPassportScan counts up to limit records, closes it, and stores the progress. ApplyBatch does not wait for its reads.
+// finishPassportScan counts up to limit records from the iterator, closes the iterator, and stores the progress. It does not
+// block ApplyBatch while it reads.
 func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
 	found, err := scanPassports(it, limit)
 
@@ -153,7 +156,7 @@ func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
 	return nil
 }
 
-// scanPassports returns the tally of the first limit records of it, and closes it.
+// scanPassports tallies the iterator's first limit records, and closes the iterator.
 func scanPassports(it *pebble.Iterator, limit int) (found passportTally, err error) {
 	for it.First(); it.Valid() && limit > 0 && err == nil; it.Next() {
 		var value []byte

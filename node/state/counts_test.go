@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkCounts finishes counting, and compares the result with the decoded rows.
+// checkCounts runs UpdateCounts to completion, and compares the result with a count of the decoded rows.
 func checkCounts(t failer, s *Store) Counts {
 	t.Helper()
 	for more := true; more; {
@@ -48,8 +48,8 @@ func checkCounts(t failer, s *Store) Counts {
 	return got
 }
 
-// The store keeps a tally of passports by status. If an earlier release has written without updating it, the store counts
-// again in steps, and reports no counts until it has finished.
+// The store keeps a tally of passports by status. If an earlier release has written records without updating the tally, the store
+// recounts in steps, and reports no counts until it has finished.
 func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
@@ -165,9 +165,9 @@ func TestCountsOfApplications(t *testing.T) {
 	oldest := fx.now
 	expect(1, oldest)
 
-	// More organisations than one step of the count reads.
+	// Create more organisations than one counting step reads.
 	for range organisationsPerStep + 1 {
 		fx.createOrganisation("Another")
 	}
-	expect(organisationsPerStep+2, oldest) // the new ones and the first
+	expect(organisationsPerStep+2, oldest) // the new organisations plus first
 }

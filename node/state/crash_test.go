@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/view"
 )
 
-// A node that crashes at any point comes back with a prefix of the entries that it applied, and never with a
-// part of one. With the rest of the log it becomes equal, byte for byte, to a node that never crashed.
+// A node that crashes at any point restarts with a prefix of the entries that it applied, and never with a partial entry. After
+// replaying the rest of the Raft log, it equals a node that never crashed, byte for byte.
 func TestCrashRecoveryReachesSameState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -110,7 +110,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	must(t, again.VerifyContent(t.Context()))
 }
 
-// Readers run beside Apply. No reader sees a part of a record, and a read after a write shows the write.
+// Readers run concurrently with ApplyBatch. No reader sees a partial record, and a read after a write shows the write.
 func TestReadsAreConsistentDuringApply(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -173,7 +173,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	readers.Wait()
 }
 
-// A snapshot is a complete state, as of the moment when it was made. It can be opened for reading.
+// A snapshot is a complete copy of the state at the moment when it was taken. It can be opened read-only.
 func TestSnapshot(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -206,7 +206,6 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// Close makes everything durable.
 func TestClose(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()
@@ -220,7 +219,7 @@ func TestClose(t *testing.T) {
 	wantSameDump(t, "after closing", dump(t, again), want)
 }
 
-// VerifyContent finds a row that was changed without Apply.
+// VerifyContent detects a row that was changed outside ApplyBatch.
 func TestVerifyContentFindsDamage(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

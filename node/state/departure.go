@@ -18,30 +18,30 @@ import (
 //  3. The source receives the proof that the passport has arrived (applyDeparture).
 //  4. After keptAfterArrival, the source deletes all but a tombstone (purgeAway).
 //
-// A transfer can be undone during the recovery window, which the registry's policy sets. The closing and the arrival
-// are each a journal entry, and so a leaf in the Merkle log of their country.
+// A transfer can be undone during the recovery window, which the registry's policy sets. The closing and the arrival are each an
+// entry in the log of the country where they happen.
 
 // keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is the stored data of one move. The leaves of its closing and its arrival contain only salted hashes, and
-// this row has the salts and texts that a proof needs beside them. At the source, only MovedSalt is set.
+// moveRow is the stored data of one move. The log leaves of its closing and its arrival contain only salted hashes, so this row
+// holds the salts and texts that a proof also needs. At the source, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
 	Closing     []byte // proof.Closing as JSON
 	Arrival     string // compact JWS
 	ArrivedSalt [32]byte
-	Position    uint64 // journal position of the arrival, at the destination
+	Position    uint64 // log position of the arrival, at the destination
 }
 
-// awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is
-// arriving and its history is being stored piece by piece (staged). The rows are purged after Until.
+// awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is arriving and
+// its history is being stored page by page (staged). The rows are purged after Until.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
 	Chain  merkle.Hash // the source's hash chain of the history that is being staged
-	Staged uint64      // number of pieces staged so far
+	Staged uint64      // number of history items staged so far
 }
 
 // loadAway returns the awayRow of a passport, or the zero awayRow if it has none.
@@ -137,7 +137,7 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 	return a.w.setRow(of.key(), &rec.recordRow)
 }
 
-// appendMoveEntry appends the journal entry of a closing or an arrival.
+// appendMoveEntry appends the log entry for a passport's closing or arrival.
 func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
 	return a.appendRow(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
 		Commitment: commitment(salt, m)}})
@@ -151,8 +151,8 @@ type departure struct {
 	Seq  uint64        // seq of the transfer operation
 }
 
-// loadClosed returns the closed passport that c is about, and the result of c. The result is a duplicate (Known) if
-// the passport is purged already, or its purge is scheduled. c.Seq is 0 until the leader has looked it up here.
+// loadClosed returns the closed passport that c names, and the result of c. The result is a duplicate if the passport is already
+// purged, or its purge is scheduled. c.Seq is 0 until the leader has filled it in from this result.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -183,8 +183,8 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 		return nil, nil, err
 	}
 
-	// The passport may have lived in the destination before. It has arrived if the destination's log has more leaves
-	// for it than those earlier stays account for.
+	// The passport may have been registered in the destination before. It has arrived only if the destination's log has more
+	// leaves for it than those earlier periods account for.
 	to := rec.lineage.LastMove().To
 	before := uint64(0)
 	for step := range rec.lineage.Steps() {

@@ -57,8 +57,8 @@ func TestSnapshotFailsOnFullDisk(t *testing.T) {
 	must(t, s.Flush())
 }
 
-// If the disk is full, the store goes on in memory, reports the error, and returns from Flush. When there is
-// space again, it recovers without losing anything.
+// If the disk is full, the store continues in memory and reports the error, and Flush does not block. When there is space again,
+// the store recovers without losing anything.
 func TestDiskFull(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestDiskFull(t *testing.T) {
 	})
 }
 
-// Apply waits while memory is full of data that the disk does not take. It goes on when there is space.
+// ApplyBatch blocks while the memtables are full and cannot be flushed to the full disk. It resumes when there is space.
 func TestApplyWaitsForSpace(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -121,11 +121,11 @@ func TestApplyWaitsForSpace(t *testing.T) {
 
 		go func() {
 			defer close(done)
-			fx.fill(1000, 100, 9) // 1,000 passports, far more than the memory tables hold
+			fx.fill(1000, 100, 9) // 1,000 passports, far more than the memtables hold
 		}()
 
 		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
-		time.Sleep(time.Second) // fake time advances only once Apply is blocked
+		time.Sleep(time.Second) // fake time advances only once ApplyBatch is blocked
 		select {
 		case <-done:
 			t.Fatal("everything was applied: the test needs more than fits in memory")
@@ -143,8 +143,7 @@ func TestApplyWaitsForSpace(t *testing.T) {
 	})
 }
 
-// A disk that fails for another reason is reported. Writes are retried with pauses, and closing does not
-// hang.
+// A write error other than a full disk is reported. Writes are retried with pauses, and closing does not hang.
 func TestDiskBroken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A disk error from a compaction clears by itself once the disk works again. It cannot wait for a flush, because a node
-// that refuses writes has nothing to flush. testkit.Virtual runs these tests on a fake clock.
+// A disk error from a compaction clears by itself once the disk works again. Clearing it must not depend on a flush, because a
+// node that rejects writes has nothing to flush. testkit.Virtual runs the test on a fake clock.
 func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		// Flush until Pebble starts a compaction, which fails.
 		fx := fixtureOn(t, s)
 		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
-			creatable.Store(1) // for the flush, and not for a compaction that it starts
+			creatable.Store(1) // enough for the flush, but not for a compaction that it starts
 			fx.createPassport()
 			_ = s.Flush() // the compaction's error may come first
 			time.Sleep(time.Second)

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// createDeactivatedPassport makes a passport with a past: two strands, acceptances, an update by a weaker key, a recovery, and
-// a deactivation.
+// createDeactivatedPassport creates a passport whose history has two strands, acceptances, an update by a weaker key, a recovery,
+// and a deactivation.
 func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclosure, []*registry.Operation) {
 	fx.t.Helper()
 	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
@@ -43,8 +43,8 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 	return p, []registry.Disclosure{one, two}, ops
 }
 
-// Erasing a passport deletes its operations, strands and salts. The passport here has four operations (seq 0 to 3) and
-// two acceptances, so with the erasure it has 7 journal entries.
+// Erasing a passport deletes its operations, strands and salts. The passport here has four operations (seq 0 to 3) and two
+// acceptances, so with the erasure it has 7 log entries.
 func TestErase(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -85,7 +85,7 @@ func TestErase(t *testing.T) {
 		}
 	}
 
-	if n := fx.countRows(spaceStatement); n != 1 { // the provider's status
+	if n := fx.countRows(spaceStatement); n != 1 { // only the provider's status statement remains
 		t.Errorf("%d statements are stored, want 1", n)
 	}
 
@@ -113,7 +113,7 @@ func TestErase(t *testing.T) {
 		t.Errorf("old version: got %+v, %v, want the tombstone", v, err)
 	}
 
-	// The journal keeps all commitments, and loses the passport's salts.
+	// The log keeps all commitments, but the passport's entries lose their salts.
 	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	salts := 0
@@ -127,7 +127,7 @@ func TestErase(t *testing.T) {
 		}
 	}
 
-	if salts != 4 || len(entries) != 11 { // the policy, and the provider's create, pending, active
+	if salts != 4 || len(entries) != 11 { // the policy and the provider's three entries keep their salts
 		t.Errorf("%d of %d entries have salts, want 4 of 11", salts, len(entries))
 	}
 	fx.checkIntegrity()
@@ -187,9 +187,8 @@ func TestEraseALongHistory(t *testing.T) {
 	fx.checkReplay()
 }
 
-// After CompactErased, no file of the store holds an erased or dropped disclosure, salt or operation, neither
-// in the form in which it was sent nor in a row of a table. A snapshot that was open during the erasure makes
-// no difference.
+// After CompactErased, no file of the store holds an erased or dropped disclosure, salt or operation, either in its wire form or
+// in an SSTable row. That holds even if a snapshot was open during the erasure.
 func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
@@ -223,10 +222,10 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	}
 
 	must(t, s.Flush())
-	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // to the last level
+	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // compacts down to the last level
 	before := diskContents(t, s, dir)
 	for name, secret := range secrets {
-		// The recovery has dropped disclosure two.
+		// The passport's recovery operation has already dropped the disclosure of strand "two".
 		if name != "disclosure two" && !strings.Contains(before, string(secret)) {
 			t.Fatalf("%s is not in the files before the erasure: the test looks in the wrong place", name)
 		}
@@ -259,8 +258,8 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A disclosure that was dropped, but not erased, leaves the files, too. So do the old versions of its
-// record's row.
+// The erasure scrub also wipes a disclosure that expired without the passport being erased, and the old versions of its record's
+// row.
 func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
@@ -303,8 +302,8 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// diskContents returns every byte of every file under dir, and every version of every row in its tables. It adds
-// the disclosures in the form in which they are sent.
+// diskContents returns every byte of every file under dir, and every version of every row in its tables. It also includes each
+// stored disclosure in its wire form, base64url.
 func diskContents(t *testing.T, s *Store, dir string) string {
 	t.Helper()
 	files := filesAtRest(t, s, dir)
@@ -323,8 +322,8 @@ func diskContents(t *testing.T, s *Store, dir string) string {
 	return all.String()
 }
 
-// filesAtRest reads the files under dir. It returns nil if Pebble, which compacts when it likes, has written or
-// deleted a table meanwhile.
+// filesAtRest reads the files under dir. It returns nil if a background flush or compaction has written or deleted a table
+// meanwhile.
 func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 	t.Helper()
 	work := func() (pending, done int64) {
@@ -378,7 +377,6 @@ func tableRows(t *testing.T, out io.Writer, table []byte) {
 	}
 }
 
-// disclosuresInRow returns the disclosures in a row.
 func disclosuresInRow(key, value []byte) (out [][]byte) {
 	switch key[0] {
 	case spaceRecord:
@@ -397,7 +395,7 @@ func disclosuresInRow(key, value []byte) (out [][]byte) {
 	return out
 }
 
-// CompactErased takes all steps of a scrub without a pause. It returns once the files that held erased data are deleted.
+// CompactErased runs a whole erasure scrub without pausing. It returns once the files that held erased data are deleted.
 func (s *Store) CompactErased(ctx context.Context) error {
 	if err := s.BeginScrub(ctx, 0); err != nil {
 		return err

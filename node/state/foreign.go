@@ -6,21 +6,19 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles statements that depend on another country's registry, such as a foreign provider's
-// acceptance (its promise to store a part of a passport's data). Such a statement comes with a bundle of Merkle
-// proofs from that registry's log.
+// This file handles statements that depend on another country's registry, such as a foreign provider's acceptance (its promise to
+// store a part of a passport's data). Such a statement comes with a bundle of Merkle proofs from that registry's log.
 //
-// The leader verifies the bundle before it proposes. It takes the other registry's keys from the root zone, the signed
-// list of all registries. The Raft command contains only the verified facts, so ApplyBatch does not need the root zone.
+// The leader verifies the bundle before it proposes. It takes the other registry's keys from the root zone, the signed list of
+// all registries. The Raft command contains only the verified facts, so ApplyBatch does not need the root zone.
 
-// Zone returns the keys and the quorum that the root zone requires for a country's checkpoints (the signed roots of
-// its log). It does no I/O.
+// TrustFunc returns the keys and the quorum that the root zone requires for a country's checkpoints (the signed roots of its
+// log). It does no I/O.
 //
-// The error's kind is Forbidden if the country is not in the zone or is suspended, and Unavailable while there is no
-// valid zone.
+// The error's kind is Forbidden if the country is not in the zone or is suspended, and Unavailable while there is no valid zone.
 type Zone func(registry.Country) (*proof.Trust, error)
 
-// noZone is the Zone of a registry that follows no root zone.
+// noZone is the TrustFunc of a registry that follows no root zone.
 func noZone(country registry.Country) (*proof.Trust, error) {
 	return nil, registry.Errorf(registry.Forbidden, "this registry follows no root zone (the list of all registries), "+
 		"so it cannot verify proofs from country %s", country)
@@ -47,7 +45,6 @@ type bundledStatement struct {
 	answer *proof.Answer
 }
 
-// Bytes implements registry.Signed.
 func (o *bundledStatement) Bytes() []byte { return o.raw }
 
 // bundleCommand completes the spec of a command whose statement comes with a proof bundle.
@@ -99,7 +96,7 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 }
 
 // prove verifies that the bundle comes from country, and returns what it proves about the record id. The error's kind
-// is Invalid, or a kind that Zone returns.
+// is Invalid, or a kind that TrustFunc returns.
 //
 // The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader
 // checks the same bundle before each of them.
@@ -167,8 +164,9 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	return checkProvedAcceptance(in, acc, provider)
 }
 
-// cachedSigner returns the foreign provider of a statement, if a recent bundle has proved the key that signed it. Otherwise it
-// returns nil: the key may be newer than that bundle, and strangers must not learn which providers have sent one.
+// cachedSigner returns the cached foreign provider of a statement, if a recent bundle has proved the key that signed the
+// statement. Otherwise it returns nil rather than an error, because the key may be newer than that bundle, and because outsiders
+// must not learn which providers have sent a bundle.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	trust, err := in.zone(acc.Iss.Country())
 	if err != nil {
@@ -187,7 +185,8 @@ func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	return provider
 }
 
-// validateBareAcceptance turns a foreign statement without a bundle into the command that it would be with the provider's last one.
+// validateBareAcceptance validates a foreign provider's statement that has no bundle, using the provider's cached proof. It
+// yields the same command as if that proof had been attached.
 func validateBareAcceptance(in inputs, acc *registry.Acceptance, provider *provedProvider) (outcome, error) {
 	content, known, err := checkProvedAcceptance(in, acc, provider)
 	if known != nil || err != nil {
@@ -226,8 +225,8 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	return a.applyOutcome(out, err)
 }
 
-// isSuccessor reports whether the root zone names the signer of p as the new operator of this registry, and that
-// signer has not signed a policy here before.
+// isSuccessor reports whether the root zone names the signer of p as the new operator of this registry, and that signer has never
+// signed a policy here.
 func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	trust, err := in.zone(in.policy.Country)
 	if err != nil || in.counters.ClusterVersion < versionWithFederation || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {

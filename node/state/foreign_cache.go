@@ -7,17 +7,18 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// provedProvider is what a bundle has proved of a provider in another country. It is immutable.
+// provedProvider holds a foreign provider's data, as proved by a bundle. It is immutable.
 type provedProvider struct {
 	lineage    *registry.Lineage
 	record     *registry.Record
 	ring       registry.Keyring
 	orgStatus  registry.OrgStatus
 	checkpoint proof.Checkpoint
-	trust      *proof.Trust // with which the bundle was verified
+	trust      *proof.Trust // the trust settings with which the bundle was verified
 }
 
-// valid reports whether the bundle would still pass. p may be nil.
+// valid reports whether p's bundle would still verify: the trust settings are unchanged, and the checkpoint is not too old. p may
+// be nil.
 func (p *provedProvider) valid(trust *proof.Trust, now registry.Millis) bool {
 	return p != nil && p.trust == trust && now.Time().Sub(p.checkpoint.Time) <= proof.MaxAge
 }
@@ -28,7 +29,7 @@ func (p *provedProvider) bytes() int {
 	return 2*registry.MaxPayload + len(p.checkpoint.Note) + perKey*len(p.ring)
 }
 
-// provedProvidersBytes is room for about 500 providers.
+// provedProvidersBytes limits the size of the provedProviders cache. It is enough for about 500 providers.
 const provedProvidersBytes = 8 << 20
 
 // provedProviders caches the newest proved record of each foreign provider, so that not every statement needs a bundle. Only the
@@ -49,8 +50,8 @@ func (c *provedProviders) get(id registry.ID, trust *proof.Trust, now registry.M
 	return nil
 }
 
-// keepNewest caches p and returns it, unless the cache has a later proof from the same log. Then it returns that one, so that an
-// older bundle cannot bring back a key or a status.
+// keepNewest caches p and returns it. If the cache already has a later proof from the same log, it returns that proof instead, so
+// that an older bundle cannot reinstate a key or a status.
 func (c *provedProviders) keepNewest(id registry.ID, now registry.Millis, p *provedProvider) *provedProvider {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +60,7 @@ func (c *provedProviders) keepNewest(id registry.ID, now registry.Millis, p *pro
 		return cached
 	}
 
-	// Make room at random. A provider that is evicted sends its bundle again.
+	// Evict random entries to make room. An evicted provider must send its bundle again.
 	c.remove(id)
 	for other := range c.byID {
 		if c.bytes+p.bytes() <= provedProvidersBytes {

@@ -86,16 +86,16 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "not an active record", errorOf(send(vault, pagesOf(n.xb, vault.id))))
 }
 
-// The board can give a registry to a new operator, by naming a successor key for one log in the root zone. That key
-// may sign one policy without the old operator.
+// The board can hand a registry to a new operator, by naming a successor key for its log in the root zone. That key may sign one
+// policy without the old operator's consent.
 func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa
 	successor := testkit.Key()
 	alice := fx.createPassport()
-	epoch := fx.store.Timelines().Present().Epoch
+	timeline := fx.store.Timelines().Present().Epoch
 
-	// submitNextPolicy signs a policy with the key by. The policy makes to the accreditation key.
+	// submitNextPolicy submits a new policy version, signed with the key "by", that sets the accreditation key to "to".
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
 		p.Version++
@@ -103,26 +103,26 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 		return fx.submitPolicy(p, by)
 	}
 
-	nameSuccessor := func(country registry.Country, epoch uint64) {
-		n.setZone(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), successor.Public().Multikey()))
+	nameSuccessor := func(country registry.Country, timeline uint64) {
+		n.setZone(proof.SuccessorLine(proof.Origin("heir.example", country, timeline), successor.Public().Multikey()))
 	}
 
 	// The successor is refused until the zone names it for exactly this log.
 	trustBefore := n.trust
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
-	nameSuccessor("xa", epoch+1) // for another timeline
+	nameSuccessor("xa", timeline+1) // for another timeline
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
-	nameSuccessor("xb", epoch) // for another country
+	nameSuccessor("xb", timeline) // for another country
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
 	// The successor takes over, and the old operator's key stops working.
-	nameSuccessor("xa", epoch)
+	nameSuccessor("xa", timeline)
 	fx.mustSucceed(submitNextPolicy(successor, successor))
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(fx.accreditationKey, fx.accreditationKey)))
 
 	fx.mustSucceed(submitNextPolicy(successor, testkit.Key()))
-	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor))) // once only
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor))) // a second takeover fails
 
 	// A verifier accepts the takeover only if its trust file names the successor.
 	n.prove(n.fork(fx), alice.id)

@@ -50,13 +50,13 @@ func rowHash(buf, key, value []byte) (hash [32]byte, scratch []byte) {
 	return sha256.Sum256(buf), buf
 }
 
-// The kinds of write in the chain.
+// The kinds of write that the hash chain records.
 const (
 	wroteRow   = 1
 	deletedRow = 0
 )
 
-// chained returns the chain after one more write. what is wroteRow or deletedRow, and row is the rowHash.
+// chained returns the hash chain extended by one write. what is wroteRow or deletedRow, and row is the rowHash.
 func chained(chain [32]byte, what byte, row [32]byte) [32]byte {
 	var b [65]byte
 	copy(b[:], chain[:])
@@ -72,11 +72,11 @@ func stateHash(chain [32]byte, content contentHash) [32]byte {
 	return sha256.Sum256(append(append([]byte("dcann-state-v1\n"), chain[:]...), c[:]...))
 }
 
-// hashedEntries is the number of recent indexes that HashAt remembers. That covers a few seconds under the heaviest
-// load, which is enough for one node to ask another. The ring takes 300 KiB.
+// hashedEntries is the number of recent indexes that HashAt remembers. That covers a few seconds under the heaviest load, which
+// is enough for one node to query another. The ring buffer takes 300 KiB.
 const hashedEntries = 4096
 
-// hashedEntry has the two parts of the state hash after the Raft entry at index.
+// hashedEntry holds the two parts of the state hash after the Raft entry at index.
 type hashedEntry struct {
 	known   bool // false in an unused slot of the ring
 	index   uint64

@@ -13,18 +13,19 @@ import (
 
 // This file reads the history of a record: all its signed operations, in order.
 //
-// A passport's operations list its strands (the parts of the holder's data) only as digests. The clear text of a
-// strand, its disclosure, is stored separately. A history includes the disclosures of public strands, and must not
-// reveal the others, which are called granted. A recovery is an operation that undoes recent ones.
+// A passport's operations list its strands (the parts of the holder's data) only as digests. The clear text of a strand, its
+// disclosure, is stored separately. A history includes the disclosures of public strands, and must not reveal private strands. A
+// recovery is an operation that undoes recent ones.
 
 // HistoryEntry is one operation of a record's history.
 type HistoryEntry struct {
-	Operation     *registry.Operation // with the disclosures of public strands that are still held
+	Operation     *registry.Operation // includes the disclosures of public strands that are still stored
 	Seq, Position uint64
 	Time          registry.Millis
 	Undone        bool // a recovery has undone the operation
 
-	// Set only for an operation that transfers the passport to another country, once the passport has arrived there.
+	// Move and Arrival are set only for an operation that transfers the passport to another country, once the passport has
+	// arrived there.
 	Move    registry.Move
 	Arrival string // the signed arrival statement
 }
@@ -76,11 +77,11 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 	return entries, seq <= rec.lineage.Seq, nil
 }
 
-// publicStrands returns all public strands of rec whose disclosures are stored, including those of earlier versions
-// that a recovery could restore.
+// publicStrands returns all public strands of rec whose disclosures are stored, including those of earlier versions that a
+// recovery could restore.
 //
-// It reads all disclosures in one scan. Looking up each digest would take longer for a record with granted strands,
-// and the timing would reveal them.
+// It reads all disclosures in one scan. Looking up each digest would take longer for a record with private strands, and the
+// timing would reveal them.
 func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, error) {
 	strands := make(map[registry.Digest]*strandRow)
 	for i := range rec.Strands {
@@ -118,7 +119,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	return kept, nil
 }
 
-// historyEntry reads operation seq of rec, and attaches the disclosures that strands has for it.
+// historyEntry reads operation seq of rec, and attaches its disclosures from strands.
 func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest]*strandRow) (HistoryEntry, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {

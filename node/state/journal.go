@@ -8,27 +8,27 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file defines the entries of the journal, the registry's change feed, and their encoding.
+// This file defines the entries of the registry's log, and their encoding.
 //
-// An entry is about one subject: a record, a strand (a part of a passport's data), the policy or the root zone. It
-// commits to a signed object by a salted hash. Each entry is also a leaf of the Merkle log. A seal is a periodic entry
-// with the root of the Merkle map, which summarises the entries of every subject.
+// Each entry concerns one subject: a record, a strand (a part of a passport's data), the policy or the root zone. It commits to a
+// signed object by a salted hash. Each entry is also a leaf of the log's Merkle tree. A seal is a periodic entry with the root of
+// the Merkle map, which summarises the entries of every subject.
 
-// actEntries maps the act of an operation to the type of its journal entry.
+// actEntries maps an operation's act to its log entry type.
 var actEntries = map[registry.Act]registry.EntryType{
 	registry.Create: registry.EntryCreate, registry.Update: registry.EntryUpdate, registry.Recover: registry.EntryRecover,
 	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase, registry.Transfer: registry.EntryTransfer,
 }
 
-// orgStatusEntries maps an organisation's new effective status to the type of its journal entry.
+// orgStatusEntries maps an organisation's new effective status to its log entry type.
 var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 	registry.OrgActive: registry.EntryActive, registry.OrgSuspended: registry.EntrySuspended,
 	registry.OrgRevoked: registry.EntryRevoked, registry.OrgPending: registry.EntryPending,
 }
 
-// JournalEntry records one accepted signed object. An operation that also changes its organisation's
-// status has a second entry. From cluster version 4 on, policies and seals have entries too. A seal has no
-// signed object: its Subject is the root of the map, and its Seq is the epoch of the timeline.
+// LogEntry is an entry of the registry's log. It records one accepted signed object. An operation that also changes its
+// organisation's status has a second entry. From cluster version 4 on, policies and seals have entries too. A seal has no signed
+// object: its Subject is the root of the map, and its Seq is the timeline number.
 //
 // Seq counts from 0 within the subject:
 //   - for an operation, it is the operation's seq;
@@ -42,13 +42,13 @@ type JournalEntry struct {
 	Time       registry.Millis // registry time of the Raft entry; rises with each Raft entry
 	Salt       *[32]byte       // nil for an erasure, a seal and the entries of a move, and once the subject is erased
 	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
-	ID         registry.ID     // of an organisation; empty for any other subject
+	ID         registry.ID     // the organisation's ID; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
 
-	Epoch uint64 // of the journal's timeline when the entry was read
+	Epoch uint64 // the current timeline number when the entry was read
 }
 
-// Leaf returns the entry as a leaf of the log.
+// Leaf returns the entry as a leaf of the log's Merkle tree.
 func (e *JournalEntry) Leaf() (merkle.Leaf, error) {
 	if e.Type == registry.EntrySeal {
 		return merkle.NewSeal(merkle.Hash(e.Subject), e.Seq, int64(e.Time))
@@ -65,7 +65,7 @@ type objectRef struct {
 	seq       uint64
 }
 
-// journalRow is a row of the journal. These are the most numerous rows, so they have a compact, fixed layout:
+// logEntryRow is the stored form of a log entry. These are the most numerous rows, so they have a compact, fixed layout:
 //
 //	bytes  field
 //	1      version
@@ -84,7 +84,7 @@ type journalRow struct {
 
 const (
 	flagSalt         = 1                      // the salt is stored
-	flagOrganisation = 2                      // the row has an objectRef: it is about an organisation, a policy or the root zone
+	flagOrganisation = 2                      // the row has an objectRef: its subject is an organisation, a policy or the root zone
 	flagStatement    = 4                      // the object is a statement
 	journalFixed     = 1 + 1 + 1 + 8 + 8 + 32 // size of the fields that every row has
 )

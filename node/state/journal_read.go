@@ -13,21 +13,22 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file reads the journal, which is the registry's change feed, and notifies readers of new entries.
+// This file reads the registry's log, and notifies readers of new entries.
 //
-// An entry is about one subject. Passports and their strands (parts of the holder's data) are private subjects.
-// Organisations, the policy and the root zone (the list of all registries) are public ones. The journal also has
-// seals: periodic entries with the root of the Merkle map, which change no record.
+// Each entry concerns one subject. Passports and their strands (parts of the holder's data) are private subjects. Organisations,
+// the policy and the root zone (the list of all registries) are public ones. The log also has seals: periodic entries with the
+// root of the Merkle map, which change no record.
 
-// Journal returns up to limit entries, beginning at position from. It returns fewer only at the end of the journal.
+// LogEntries returns up to limit entries of the registry's log, beginning at position from. It returns fewer only at the end of
+// the log.
 //
-// Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies
-// contain the signed object, which costs one or two more reads each.
+// Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies contain the
+// signed object, which costs one or two more reads each.
 //
-// The entries and their Timeline (the number that changes with each restore from a backup) come from the same
-// commit. Otherwise an entry could be labelled with a timeline that has a different entry at that position.
+// The entries and their TimelineNumber come from the same commit. Otherwise an entry could be labelled with a timeline that has a
+// different entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
-	cur := s.visible.Load() // before the snapshot, which may be newer
+	cur := s.visible.Load() // loaded before the snapshot, so that the snapshot is at least as new
 	if from >= cur.counters.NextPosition {
 		return nil, nil
 	}
@@ -62,7 +63,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	return entries, nil
 }
 
-// checkJournalEnd checks that next is the position after the journal's last entry, so that appending overwrites nothing.
+// checkLogEnd checks that next is the position after the last log entry, so that appending overwrites nothing.
 func checkJournalEnd(r pebble.Reader, next uint64) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: prefixEnd([]byte{spaceJournal})})
 	if err != nil {
@@ -83,7 +84,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	return nil
 }
 
-// setSubject derives Subject, and the ID of an organisation, from j.object. Such rows do not store them.
+// setSubject derives the entry's Subject, and an organisation's ID, from j.object. Rows with an object store neither.
 func (j *journalRow) setSubject() {
 	switch {
 	case j.object == nil:
@@ -145,7 +146,7 @@ func (j *journalRow) loadObject(r reader) error {
 	return nil
 }
 
-// notifier wakes readers that wait for the journal or the log. It signals by closing a channel and replacing it.
+// notifier wakes readers that wait for new log entries or checkpoints. It signals by closing a channel and replacing it.
 type notifier struct {
 	mu      sync.Mutex
 	entries chan struct{} // closed when there is a new entry other than a seal
@@ -178,9 +179,8 @@ func renew(c *chan struct{}) {
 	*c = make(chan struct{})
 }
 
-// Grown returns a channel that is closed when the journal grows. A new seal closes it only if seals is true,
-// because most readers need not wake up for seals. To miss no entry, take the channel first, then read the
-// journal, then wait.
+// NotifyAppend returns a channel that is closed when an entry is appended to the log. A new seal closes it only if seals is true,
+// because most readers need not wake up for seals. To miss no entry, get the channel first, then read the log, then wait.
 func (s *Store) Grown(seals bool) <-chan struct{} {
 	s.notifier.mu.Lock()
 	defer s.notifier.mu.Unlock()

@@ -7,13 +7,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// JournalAfter returns up to limit entries of the journal (the change feed) that were written after t, oldest first.
-// count is the total number of such entries, regardless of limit. t is a registry time: the leader's clock as recorded
-// in each Raft entry.
+// LogEntriesAfter returns up to limit log entries that were written after t, oldest first. count is the total number of such
+// entries, regardless of limit. t is a registry time: the leader's clock as recorded in each Raft entry.
 func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEntry, count uint64, err error) {
 	end := s.NextPosition()
 
-	// Registry time never decreases along the journal, so a binary search finds the first entry.
+	// Registry time never decreases along the log, so a binary search finds the first entry.
 	first := uint64(sort.Search(int(end), func(position int) bool {
 		if err != nil {
 			return true
@@ -30,7 +29,7 @@ func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEnt
 	return entries, end - first, err
 }
 
-// writtenAt returns the registry time of a journal entry.
+// writtenAt returns the registry time of a log entry.
 func (s *Store) writtenAt(position uint64) (at registry.Millis, err error) {
 	found, err := committed{s.db}.view(journalKey(position), func(v []byte) error {
 		row, err := decodeJournal(position, v)

@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides whether a stored acceptance is still valid. An acceptance is a provider's signed statement that it
-// stores a strand, a part of a passport's data. It becomes invalid if the provider later reports the signing key as
-// stolen, or undoes the operation that added the key. To tell, one needs the provider's keyring: all keys that it has
-// ever had, with the period of each.
+// This file decides whether a stored acceptance is still valid. An acceptance is a provider's signed statement that it stores a
+// strand, a part of a passport's data. It becomes invalid if the provider later reports the signing key as stolen, or undoes the
+// operation that added the key. The check needs the provider's keyring: all keys that it has ever had, each with its validity
+// period.
 
 // providerKeys is the key history of a cached organisation. It is loaded on first use, as searches do not need it.
 type providerKeys struct {
@@ -19,9 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil saves most signature checks. It is 0 if the provider never had a key stolen or an operation undone.
-	// Otherwise it is the time of the provider's newest operation. A statement stored after that time was checked
-	// against today's keys when it was stored, so only older statements need another check against ring.
+	// recheckUntil avoids most signature checks. It is 0 if the provider never had a key stolen or an operation undone. Otherwise
+	// it is the time of the provider's newest operation. A statement stored after that time was already checked against the
+	// current keys, so only older statements need another check against ring.
 	recheckUntil registry.Millis
 }
 
@@ -92,7 +92,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 		return last.state(), nil
 	}
 
-	// The statement may have been signed with a key that was later disowned.
+	// The statement may have been signed with a key that was later reported stolen or undone.
 	counts, err := lastStatementCounts(r, s.Policy().Country, passport, strand, provider.keys.ring)
 	if !counts {
 		return nil, err
@@ -100,7 +100,8 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	return last.state(), nil
 }
 
-// lastStatementCounts reads the last statement about a strand, which must have one, and checks it against its provider's keyring.
+// lastStatementIsValid reports whether a strand's last statement is still valid under its provider's keyring. The strand must
+// have a statement.
 func lastStatementCounts(r reader, here registry.Country, passport *record, strand *strandRow, ring registry.Keyring) (bool, error) {
 	last := strand.Accepted
 	if last.fromEarlierStay() {
@@ -119,9 +120,9 @@ func lastStatementCounts(r reader, here registry.Country, passport *record, stra
 	return ring.Counts(a, passport.lineage.Logged(a, here, last.Time)), nil
 }
 
-// validAfterImport reports whether a passport that moves here may bring along the statement of a local provider.
-// logged says when the old registry stored the statement. The signing key must have been valid at that time, and must
-// also be valid for the entry that this registry will write now.
+// validAfterImport reports whether a local provider's statement may be imported with a passport that moves here. logged says when
+// the old registry stored the statement. The signing key must have been valid at that time, and must also be valid for the entry
+// that this registry will write now.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {

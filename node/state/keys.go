@@ -12,24 +12,24 @@ import (
 // then the value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
 const (
 	// A strand is a part of a passport's data. In keys, it is the digest of its disclosure, the clear text that describes it.
-	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's statement that it stores the strand, or no longer does
-	spaceStrand     = 'b' // ref ‖ strand: whether the provider stores a strand whose disclosure was dropped
+	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
+	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure was dropped
 
 	spaceSalt       = 'c' // ref ‖ seq 8: salt of a change that another country accepted; seq numbers a record's changes
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
-	spaceJournal    = 'j' // position 8: an entry of the journal, the registry's change feed
+	spaceJournal    = 'j' // position 8: an entry of the registry's log
 	spaceStatement  = 'k' // hash 32: the result of an accepted statement (see 'a' and 's'), to detect duplicates
 	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states; also used by package trees
-	spaceMeta       = 'm' // a text: counters, policies, checkpoints and other registry-wide rows
-	spaceOperation  = 'o' // ref ‖ seq 8: an operation (signed change), except the one that contains the record in force
+	spaceMeta       = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
+	spaceOperation  = 'o' // ref ‖ seq 8: an operation (signed change), except the one that holds the current record
 	spaceRecord     = 'r' // ref: a record
 	spaceStatus     = 's' // ref ‖ count 8: a statement about the status of an organisation
 	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
 	spaceVersion    = 'v' // ref ‖ hash 32: seq of the operation in 'o' that has this hash
-	spaceAway       = 'w' // ref: when the rows of a passport that lives elsewhere are purged
+	spaceAway       = 'w' // ref: the purge time of a passport that resides in another registry
 	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
-	spaceScrub      = 'y' // index 8 ‖ key: since when old versions of key wait to be wiped from the files; local
+	spaceScrub      = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub; local to this node
 )
 
 // replicated reports whether the rows of a space are replicated state. The other spaces are local to the
@@ -71,7 +71,7 @@ func (r ref) keyIn(space byte, parts ...[]byte) []byte {
 	return k
 }
 
-// The keys of a record's rows. The comments on the key spaces describe them.
+// These methods return the keys of a record's rows. The comments on the key spaces describe the layouts.
 
 func (r ref) operation(seq uint64) []byte { return r.keyIn(spaceOperation, be64(seq)) }
 func (r ref) salt(seq uint64) []byte      { return r.keyIn(spaceSalt, be64(seq)) }
@@ -109,7 +109,7 @@ const (
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
-// dueKey returns the key of a task of kind what. strand is set only for dropDisclosure.
+// dueKey returns the key of a task that is due at t. what is the kind of task. strand is set only for dropDisclosure.
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 	k := binary.BigEndian.AppendUint64([]byte{spaceDue}, uint64(t))
 	k = append(append(k, what), r[:]...)
@@ -137,7 +137,7 @@ func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok 
 	return t, what, r, strand, ok
 }
 
-// scrubKey returns the key in spaceScrub for key k, which the Raft entry at index has changed or deleted.
+// scrubKey returns the key that queues k for the erasure scrub. index is the Raft entry that changed or deleted k.
 func scrubKey(index uint64, k []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{spaceScrub}, index), k...)
 }
@@ -167,11 +167,11 @@ func policyKey(version uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("mpolicy"), version)
 }
 
-// policyEntryKey returns the key of a policy by the seq of its journal entry, rather than by its version.
+// policyEntryKey returns the key of a policy by the seq of its log entry, rather than by its version.
 func policyEntryKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mlogged"), seq) }
 
-func checkpointKey(epoch uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte("mcheckpoint"), epoch)
+func checkpointKey(timeline uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte("mcheckpoint"), timeline)
 }
 
 // be64 encodes n as 8 bytes, big-endian, so that keys sort in numeric order.
@@ -189,8 +189,8 @@ func prefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// keyZones stores how many versions of the root zone (the list of all registries) are in the journal. zoneKey returns
-// the key of each version.
+// keyZones stores how many versions of the root zone (the list of all registries) are in the log. zoneKey returns the key of each
+// version.
 var keyZones = []byte("mzones")
 
 func zoneKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mfollowed"), seq) }

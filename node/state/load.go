@@ -46,8 +46,8 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 		err = row.check()
 	}
 	if err == nil && row.Position == carriedPosition {
-		// Another country accepted the operation, so it has no entry in this registry's journal. Report the position
-		// of the entry with which the passport arrived.
+		// Another country accepted the operation, so it has no entry in this registry's log. Report the position of the
+		// passport's arrival entry instead.
 		var move moveRow
 		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
 		row.Position = move.Position
@@ -77,8 +77,8 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 	return op.Record, nil
 }
 
-// heldAt returns the record's stored disclosure with digest d, or nil. A disclosure of an older version expires, and
-// then counts as missing even if its row has not been deleted yet.
+// storedDisclosure returns the record's disclosure with digest d, or nil if it is not stored. A disclosure of an older version
+// expires, and is then treated as missing even if its row has not been deleted yet.
 func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
 	if s := rec.strand(d); s != nil {
 		return s, nil
@@ -105,7 +105,7 @@ func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
 	return row, nil
 }
 
-// strand returns a disclosed strand of the record in force, or nil.
+// strand returns the current record's disclosed strand with digest d, or nil.
 func (rec *record) strand(d registry.Digest) *strandRow {
 	if rec.digests == nil {
 		for i := range rec.Strands {
@@ -120,8 +120,8 @@ func (rec *record) strand(d registry.Digest) *strandRow {
 
 func (s *strandRow) digest() registry.Digest { return digestOf(s.appendText(nil)) }
 
-// findOperation returns the seq of the record's operation with the name (hash) op. The record's row knows the names of
-// the first operation, the newest one, and the one with the current version. An index has the others.
+// findOperation returns the seq of the record's operation with the name (hash) op. The names of the first operation, the newest
+// one, and the one that holds the current version are available from rec. All other names are looked up in an index.
 func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found bool, err error) {
 	switch op {
 	case rec.id.Create():

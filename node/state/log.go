@@ -15,28 +15,28 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file maintains two Merkle trees over the journal, the registry's change feed. The log has one leaf
-// for each journal entry. The map has one value for each subject, such as a record, that summarises its entries.
+// This file maintains two Merkle trees over the registry's log. The log's tree has one leaf for each entry. The map has one value
+// for each subject, such as a record, that summarises its entries.
 //
-// Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the
-// map. Entries after the newest seal are called unsealed.
+// Both trees are updated only when the leader proposes a seal. A seal is a log entry that records the root of the map. Entries
+// after the newest seal are called unsealed.
 //
-// While the cluster version is below VersionWithLog, there are no seals. A node then builds both trees in the
-// background with FollowLog, so that the first seal has little to do.
+// While the cluster version is below VersionWithLog, there are no seals. A node then builds both trees in the background with
+// BackfillTrees, so that the first seal has little to do.
 
-// When the next seal is due.
+// These constants decide when the next seal is due.
 const (
 	sealEntries   = 1024             // immediately, once this many entries are unsealed
 	sealEvery     = time.Second      // this long after the last seal, if there are new entries
 	idleSealEvery = 60 * time.Second // this long after the last seal, if there are none
 )
 
-// logChunk is the number of journal entries per Pebble batch while a node catches up with the journal.
+// logChunk is the number of log entries per Pebble batch while the Merkle trees catch up with the log.
 const logChunk = 4096
 
-// SealDue returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
-// sealEntries entries are unsealed, or there was no seal since the cluster was founded or last restored. ok is false
-// if nothing can be sealed, because the journal is empty or the cluster version is too low.
+// NextSealTime returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
+// sealEntries entries are unsealed, or there has been no seal since the cluster was bootstrapped or last restored. ok is false if
+// no seal is possible, because the log is empty or the cluster version is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
@@ -53,12 +53,12 @@ func (s *Store) SealDue() (due time.Time, ok bool) {
 	return registry.Millis(cur.lastLeaf.Time()).Time().Add(idleSealEvery), true
 }
 
-// SealProposal returns a proposal to seal the journal.
+// SealProposal returns a proposal to append a seal, the log entry that records the Merkle map's root.
 func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 
-// applySeal adds the new journal entries to the log and the map, and appends a seal to the journal. The seal puts the
-// root of the map into the replicated state. A node that computes a different root therefore has a different state
-// hash, and stops when the nodes compare their hashes.
+// applySeal adds the new log entries to both Merkle trees, and appends a seal to the log. The seal puts the root of the map into
+// the replicated state. A node that computes a different root therefore has a different state hash, and stops when the nodes
+// compare their hashes.
 func (a *applier) applySeal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
@@ -74,9 +74,9 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 		return Result{}, err
 	}
 
-	epoch := a.pending.timelines.Present().Epoch
+	timeline := a.pending.timelines.Present().Epoch
 	a.w.trees = a.db.NewBatch()
-	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
+	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, timeline, int64(a.now))
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot seal the log for a checkpoint: %w", err)
 	}
@@ -84,13 +84,13 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	a.pending.trees = &next
 	a.pending.lastLeaf = seal
 	position := a.appendRow(journalRow{entry: JournalEntry{
-		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
+		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: timeline, Time: a.now,
 	}})
-	return Result{Seq: epoch, Position: position}, nil
+	return Result{Seq: timeline, Position: position}, nil
 }
 
-// unsealed returns the leaves of the journal entries that are not in the log yet. Usually there are few. If the cluster version
-// was raised before FollowLog had finished, unsealed first catches up in chunks, which can take minutes.
+// unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the cluster
+// version was raised before BackfillTrees had finished, unsealed first catches up in chunks, which can take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -117,13 +117,13 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	return leaves, err
 }
 
-// FollowLog adds the next chunk of journal entries to the log and the map, while the cluster version is too low for seals. Call
-// it again as long as more is true. A million entries take half a minute.
+// BackfillTrees adds the next chunk of log entries to the Merkle trees. It does nothing once the cluster version supports seals.
+// Call it again as long as more is true. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
 	return s.followFrom(s.visible.Load())
 }
 
-// followFrom is FollowLog, starting from the state cur.
+// backfillFrom implements BackfillTrees, starting from the state cur.
 func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	if cur.counters.ClusterVersion >= VersionWithLog || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
@@ -141,8 +141,8 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	return true, nil
 }
 
-// TrySeal is a dry run of a seal: it does the work and discards the result. It finds a damaged file before a seal that
-// needs the file is committed.
+// DryRunSeal does the work of a seal and discards the result. It detects a damaged file before the cluster commits a seal that
+// needs the file.
 func (s *Store) TrySeal() error {
 	cur := s.visible.Load()
 	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
@@ -167,7 +167,7 @@ func (s *Store) treesChanged(cur *visibleState) bool {
 	return s.visible.Load().trees != cur.trees
 }
 
-// follow returns t extended by up to s.chunk journal entries before position end. It adds the changed rows to batch.
+// extendTrees returns t extended by up to s.chunk log entries before position end. It adds the changed rows to batch.
 func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
 	from := uint64(t.Log.Size())
 	leaves, err := readLeaves(s.db, from, min(end, from+s.chunk))
@@ -197,11 +197,11 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	return nil
 }
 
-// LogSize returns how many entries of the journal are in the log.
+// LogSize returns the number of log entries that have been added to the log's Merkle tree.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// Unlogged returns how many journal entries FollowLog still has to add to the log. From VersionWithLog on it returns 0,
-// because the next seal adds them.
+// PendingBackfill returns how many log entries BackfillTrees still has to add to the Merkle trees. From VersionWithLog on it
+// returns 0, because the next seal adds them.
 func (s *Store) Unlogged() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.ClusterVersion >= VersionWithLog {
@@ -210,7 +210,7 @@ func (s *Store) Unlogged() uint64 {
 	return cur.counters.NextPosition - uint64(cur.trees.Log.Size())
 }
 
-// loadLog reads the log, the map and the published checkpoints into cur.
+// loadLog reads both Merkle trees and the published checkpoints into cur.
 func (s *Store) loadLog(cur *visibleState) error {
 	t, err := trees.Load(s.db)
 	if err != nil {
@@ -240,7 +240,7 @@ func readLeaf(r pebble.Reader, index int64) (merkle.Leaf, error) {
 	return leaves[0], nil
 }
 
-// readLeaves returns the log leaves of the journal entries in the range [from, end).
+// readLeaves returns the Merkle leaves of the log entries in the range [from, end).
 func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	if from >= end {
 		return nil, nil
@@ -267,7 +267,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	return leaves, nil
 }
 
-// decodeLeaf converts a journal row to its leaf in the log.
+// decodeLeaf converts the stored row of a log entry to its Merkle leaf.
 func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	row, err := decodeJournal(position, value)
 	if err != nil {
@@ -277,8 +277,8 @@ func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	return row.entry.Leaf()
 }
 
-// verifyLog rebuilds the log from the journal and the map from its rows, and compares both with the stored trees. r
-// must be a snapshot.
+// verifyLog rebuilds the log's Merkle tree from the log entries, and the map from its rows, and compares both with the stored
+// trees. r must be a snapshot.
 func verifyLog(ctx context.Context, r pebble.Reader) error {
 	var counters countersRow
 	if _, err := (committed{r}).view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {

@@ -22,8 +22,8 @@ func (s *Store) Metrics() Metrics {
 	return out
 }
 
-// MapBytes returns about how much memory the Merkle map takes. No other use of memory grows with the state. The time of
-// the call grows with it too.
+// MapMemoryBytes returns the approximate memory use of the Merkle map, the only structure in memory that grows with the state.
+// The call takes longer as the map grows.
 func (s *Store) MapBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
 
 func (s *Store) usage() (vfs.DiskUsage, error) { return s.fs.GetDiskUsage(s.dir) }

@@ -30,8 +30,8 @@ func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 		return nil
 	}
 
-	// The name is exempt if the version that this operation builds on (its base) has it too. The newest element of
-	// the stack describes this operation.
+	// The name is exempt if the version that this operation builds on (its base) has the same name. The last element of the stack
+	// describes this operation.
 	if valid.before != nil {
 		stack := valid.Next().Stack
 		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
@@ -70,7 +70,7 @@ func refusedText(where, text string, why error) error {
 	return registry.Errorf(registry.Invalid, "%s %q: %v", where, text, why)
 }
 
-// indexForms returns the folded forms under which a name may be in the index at this cluster version. New rows use the first.
+// indexForms returns the folded forms under which a name may be indexed at this cluster version. New rows use the first form.
 func indexForms(clusterVersion uint32, name string) []string {
 	if clusterVersion < versionWithNames {
 		return []string{foldName(name)}
@@ -136,8 +136,8 @@ func foldRune(c rune) rune {
 		return c + 0x50
 	case c == 0x178: // Ÿ
 		return 0xff
-		// In Latin Extended-A, each lower-case letter follows its upper-case one. The latter is even in the ranges of the
-		// first case, and odd in those of the second.
+		// In Latin Extended-A, each lower-case letter directly follows its upper-case letter. Upper-case code points are even in
+		// the ranges on this line, and odd in those of the next case.
 	case c >= 0x100 && c <= 0x12f, c >= 0x132 && c <= 0x137, c >= 0x14a && c <= 0x177:
 		return c | 1
 	case c >= 0x139 && c <= 0x148, c >= 0x179 && c <= 0x17e:

@@ -13,7 +13,7 @@ import (
 // A disclosure that leaves the record is "kept" in a row of its own for as long as a recovery, which undoes recent
 // operations, could bring it back. After that it is dropped.
 
-// applyOperation appends the operation's journal entry and writes the new version of the record.
+// applyOperation appends the operation's log entry and writes the new version of the record.
 func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 	op := valid.Operation()
 	ref, _ := refOf(op.ID)
@@ -43,8 +43,8 @@ func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 	return res, err
 }
 
-// operationEntry describes the journal entry of an operation. The entry of an organisation points to the signed
-// operation, which is public. The entry of a passport has only the hash of its identifier.
+// operationEntry describes the log entry of an operation. An organisation's entry points to the signed operation, which is
+// public. A passport's entry has only the hash of its identifier.
 func (a *applier) operationEntry(r ref, valid validatedOp) entrySpec {
 	op := valid.Operation()
 	e := entrySpec{typ: actEntries[op.Act], seq: op.Seq, message: op.Message(), omitSalt: op.Act == registry.Erase}
@@ -69,8 +69,7 @@ func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow)
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// replace makes next the record in force, and moves the previous record's operation to a row of its own. next.Op must
-// be set.
+// replace makes next the current record, and moves the previous record's operation to a row of its own. next.Op must be set.
 func (a *applier) replace(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	next.Rotation = op.Record.Rotation
@@ -95,14 +94,14 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// storeOperation writes an operation to a row of its own, and indexes its seq by its name (its hash). addRow needs keys
-// that do not exist. These cannot, because each operation has a higher seq than the last and is stored here only once.
+// storeOperation writes an operation to a row of its own, and indexes its seq by its name (its hash). addRow requires new keys.
+// Both keys are new, because each operation has a higher seq than the last and is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
 	}
 	if seq == 0 {
-		return nil // the identifier contains the name of a create
+		return nil // a create needs no index: the record's identifier contains its name
 	}
 	name := registry.OpID(row.Message.message().Name())
 	return a.w.addRow(rec.ref.version(name), &seq)
@@ -123,8 +122,8 @@ func (a *applier) markUndone(before *record, undone []registry.EffectiveOperatio
 	return nil
 }
 
-// placeStrands fills next.Strands with the disclosures for the digests in the new record. Each disclosure either came
-// with the operation or is stored already. It then decides which of the other stored disclosures to keep.
+// fillStrands fills next.Strands with the disclosures for the digests in the new record. Each disclosure either came with the
+// operation or is stored already. fillStrands then decides which of the other stored disclosures to keep.
 func (a *applier) placeStrands(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	before := valid.before
@@ -165,8 +164,8 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 			return nil, err
 		}
 
-		// An expired disclosure counts as gone, unless the operation has sent it again. Reusing its row then preserves
-		// the strand's acceptance.
+		// An expired disclosure is treated as deleted, unless the operation has sent it again. Reusing its row then preserves the
+		// strand's acceptance.
 		resent := i >= 0 && a.preservesAcceptances()
 		if kept != nil && (kept.Until >= a.now || resent) {
 			next.Kept--
@@ -196,7 +195,7 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	}
 
 	if accepted.Time < rec.lineage.LastMove().Arrived {
-		// The passport has been abroad since, where the provider may have withdrawn. Keep only the count.
+		// The passport has been abroad since this acceptance, and the provider may have withdrawn it there. Keep only the count.
 		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted

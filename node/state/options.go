@@ -24,9 +24,9 @@ const (
 // Options are settings of one node. No setting changes what ApplyBatch writes. The zero value is a good
 // default.
 type Options struct {
-	FS vfs.FS // nil: the operating system's
+	FS vfs.FS // nil means the operating system's file system
 
-	// Zone is the root zone, the signed list of all countries' registries. Only Check uses it. If it is nil, Check
+	// Zone looks up countries in the root zone, the signed list of all registries. Only Check uses it. If it is nil, Check
 	// rejects transfers and everything that comes from another country.
 	Zone Zone
 
@@ -43,8 +43,8 @@ type Options struct {
 	// ReadOnly opens the state only for reading, for example to inspect a snapshot. ApplyBatch then fails.
 	ReadOnly bool
 
-	// OnBackgroundError is called when the disk begins to refuse writes. It may be nil; DiskError returns the
-	// error in any case. It is called from any goroutine, and must neither block nor call the Store.
+	// OnBackgroundError is called when disk writes begin to fail. It may be nil; DiskError returns the error in any case. It is
+	// called from any goroutine, and must neither block nor call the Store.
 	OnBackgroundError func(error)
 
 	// OnBadSignature is called by ApplyBatch for each command whose signature does not verify. It may be nil, and must neither
@@ -81,15 +81,16 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// The layout of SSTables. A block has about three passports. Larger blocks compress better, but without cgo each block that
-// a lookup reads becomes garbage twice: compressed and decompressed. The sizes were measured; see BenchmarkDisk.
+// The layout of SSTables. A block holds about three passports. Larger blocks compress better, but without cgo each block that a
+// lookup reads is allocated twice on the Go heap: compressed and decompressed. The sizes were measured; see BenchmarkDisk.
 const (
 	blockSize      = 4 << 10
 	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
 )
 
 // flushesPerCompaction is how many flushed memtables are merged into the next level together. Keys are random, so each such
-// compaction rewrites that whole level. More flushes at a time write less, but a lookup checks a Bloom filter for each.
+// compaction rewrites that whole level. A higher value reduces disk writes, but a lookup must check one Bloom filter per unmerged
+// flush.
 const flushesPerCompaction = 4
 
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
@@ -110,10 +111,10 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 	}
 	d.Configure(p)
 
-	// With a single slot, one slow compaction lets the flushes pile up until Pebble stops all writes. The second is used for a scrub,
-	// and when work has piled up.
+	// Allow two concurrent compactions. With only one, a slow compaction lets flushes pile up until Pebble stops all writes. The
+	// second runs only for an erasure scrub, or when there is a backlog.
 	p.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
-	// A compaction over three levels can be ten times as large as one over two.
+	// Disable compactions over three levels, which can be ten times as large as those over two.
 	p.Experimental.MultiLevelCompactionHeuristic = pebble.NoMultiLevel{}
 
 	for i := range p.Levels {
@@ -129,8 +130,8 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 	return p
 }
 
-// pebbleLogger is Pebble's logger. It logs nothing: packages below node do not log, and the store learns what
-// matters from events and errors.
+// pebbleLogger is Pebble's logger. It logs nothing: packages below node do not log, and the store learns of problems from
+// Pebble's events and errors.
 type pebbleLogger struct{ fatal func(error) }
 
 func (pebbleLogger) Infof(string, ...any)  {}

@@ -35,8 +35,8 @@ type organisation struct {
 	keys   providerKeys
 }
 
-// provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st,
-// the list of counters that the caller's answer depends on.
+// provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st, the list of
+// counters that the caller's response depends on.
 func (s *Store) provider(id registry.ID, st *view.Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
@@ -57,16 +57,16 @@ func (s *Store) provider(id registry.ID, st *view.Stamp) (*organisation, error) 
 func (s *Store) organisation(ref ref) (*organisation, error) {
 	slot := slotOf(ref)
 	set := &s.orgs[slot%organisationSets]
-	// Look for a current entry. Meanwhile choose the place to fill on a miss: an empty or outdated one, or else any.
-	place := &set[rand.IntN(len(set))]
+	// Look for a current entry. Meanwhile choose the slot to fill on a miss: an empty or outdated one, or else a random one.
+	victim := &set[rand.IntN(len(set))]
 	for i := range set {
 		cached := set[i].Load()
 		switch {
 		case cached == nil:
-			place = &set[i]
+			victim = &set[i]
 		case cached.ref != ref: // another organisation
 		case cached.loaded.Value != s.versions[slot].Load():
-			place = &set[i]
+			victim = &set[i]
 		default:
 			return cached, nil
 		}
@@ -88,8 +88,8 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 		o.Status = rec.lineage.Status
 		o.OrgStatus = rec.OrgStatus.Effective
 		o.Endpoints = r.Endpoints
-		o.record = &registry.Record{Name: r.Name, Domain: r.Domain, LEI: r.LEI, Roles: r.Roles} // small parts
-		place.Store(o)
+		o.record = &registry.Record{Name: r.Name, Domain: r.Domain, LEI: r.LEI, Roles: r.Roles} // omits the large fields
+		victim.Store(o)
 	}
 	return o, nil
 }

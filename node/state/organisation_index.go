@@ -9,8 +9,8 @@ import "github.com/dcann/dcann/registry"
 // For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new
 // version.
 
-// organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes.
-// If the operation changes the status, it appends a second journal entry.
+// organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes. If the
+// operation changes the status, it appends a second log entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	status := orgStatusRow{}
@@ -36,7 +36,7 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 		}
 	}
 
-	// Journal a change of status. nth is 1 because the operation itself was this command's first entry.
+	// Append a log entry if the status changes. nth is 1 because the operation itself was this command's first entry.
 	if derived := acc.EffectiveStatus(op.Record, accredited); derived != status.Effective {
 		next.Position, status.Since = a.appendEntry(entrySpec{
 			typ: orgStatusEntries[derived], seq: status.Count, message: op.Message(), nth: 1,
@@ -92,8 +92,8 @@ func (a *applier) index(r ref, old, updated *registry.Record) error {
 	return a.reindex(r, indexLEI, []string{old.LEI}, updated.LEI)
 }
 
-// reindex moves an organisation's row to newValue in one index, which the argument by selects. The row may currently
-// be under any of oldValues. An empty value has no row.
+// reindex moves an organisation's row to newValue in the index named by the argument by. The row may currently be under any of
+// oldValues. An empty value has no row.
 func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
 	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil

@@ -26,9 +26,9 @@ const (
 type OrganisationQuery struct {
 	Role        registry.Role
 	Name        string // prefix of the name; case and accents are ignored
-	Domain, LEI string // exact
+	Domain, LEI string // must match exactly
 	Status      registry.OrgStatus
-	ByName      bool   // sort by name, also without a Name
+	ByName      bool   // sort by name even if Name is empty
 	After       string // cursor: the result "next" of the previous call
 	Limit       int    // at most MaxOrganisations; 0 is DefaultOrganisations
 
@@ -44,11 +44,11 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name or ByName but
-// neither LEI nor Domain, and otherwise by the digests in their identifiers.
+// Organisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName, and neither
+// LEI nor Domain. Otherwise they are sorted by the digests in their identifiers.
 //
-// next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although
-// next is set, because one call examines at most LookedAt records. The error's kind is Invalid for a bad q.After.
+// next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although next is
+// set, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
 func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisations

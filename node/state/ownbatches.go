@@ -20,7 +20,7 @@ type ownBatches struct {
 // ownBatch is a batch and its encoding.
 type ownBatch struct {
 	data  []byte
-	sum   uint32 // of data when it was encoded
+	sum   uint32 // CRC-32 of data when it was encoded
 	batch *Batch
 }
 
@@ -42,13 +42,14 @@ func (s *Store) Encode(b *Batch) ([]byte, error) {
 }
 
 // take removes and returns the cached batch for data, or returns nil. intact is false if the bytes have changed since they were
-// encoded, as in faulty memory. The other nodes then apply something else than the batch.
+// encoded, for example in faulty memory. The other nodes then apply different content from the cached batch.
 func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
 	own := o.remove(data)
 	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)
 }
 
-// remove compares the address of data and not its content, so it cannot confuse two batches. A copy of the data is a cache miss.
+// remove deletes and returns the cache entry for data. It matches by address and not by content, so it cannot confuse two
+// batches. A copy of data is a cache miss.
 func (o *ownBatches) remove(data []byte) ownBatch {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -11,11 +11,11 @@ import (
 // This file validates, applies and loads policies. A policy is the registry's signed settings: its country,
 // accreditation keys, quotas and recovery window.
 
-// validatePolicy validates a signed policy. SignedPolicy.Check lists the kinds of error.
+// validatePolicy validates a signed policy. For the error kinds, see SignedPolicy.Check.
 //
-// The leader (in.proposing) answers a repeat of the policy in force as a duplicate, and rejects a repeat of an earlier
-// policy with kind Conflict. ApplyBatch treats both repeats as duplicates. It also verifies the signature again, which
-// is cheap because policies are rare.
+// On the leader (in.proposing), a repeat of the current policy is a duplicate, and a repeat of an earlier policy is rejected with
+// Conflict. ApplyBatch treats both repeats as duplicates. It also verifies the signature again, which is cheap because policies
+// are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, storedName, err := loadPolicy(in, p.Version)
@@ -36,8 +36,8 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 		refusal = restrictedKeyError(p.Signer, "sign a policy")
 	}
 
-	// The current policy does not entitle the signer. The signer may still be the registry's new operator, appointed in
-	// the root zone (the signed list of all registries). The leader then proposes a SuccessionCommand instead.
+	// The current policy does not authorise the signer. But the signer may be the registry's new operator, appointed in the root
+	// zone (the signed list of all registries). The leader then proposes a SuccessionCommand instead.
 	if proposingNext && errors.Is(refusal, registry.Forbidden) {
 		successor, err := isSuccessor(in, p)
 		if err != nil {
@@ -69,10 +69,10 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	return res, a.appendPolicyEntry(p.Version, p.Message())
 }
 
-// appendPolicyEntry appends an accepted policy to the journal, the registry's change feed.
+// appendPolicyEntry appends an accepted policy to the registry's log.
 //
-// Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0.
-// For example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.
+// Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0. For
+// example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })
@@ -90,13 +90,13 @@ func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	return a.w.setRow(policyEntryKey(version-first), &statementRow{Message: messageParts(message), Position: position, Time: now})
 }
 
-// refOfPolicy returns the ref by which journal entries refer to a country's policy: the country and a zero digest.
+// refOfPolicy returns the ref by which log entries refer to a country's policy: the country and a zero digest.
 func refOfPolicy(c registry.Country) (r ref) {
 	copy(r[:], c)
 	return r
 }
 
-// policyMessage returns the signed text of an accepted policy, in force or not.
+// policyMessage returns the signed message of a current or earlier policy version.
 func policyMessage(r reader, version uint64) (m jws.Message, err error) {
 	var row policyRow
 	found, err := r.view(policyKey(version), func(v []byte) error { return decodeRow(v, &row) })
@@ -114,7 +114,7 @@ func policyMessage(r reader, version uint64) (m jws.Message, err error) {
 	return m, nil
 }
 
-// loadPolicy reads an accepted policy, in force or not.
+// loadPolicy reads a current or earlier policy version, and returns it with its name (hash).
 func loadPolicy(r reader, version uint64) (*registry.Policy, registry.OpID, error) {
 	msg, err := policyMessage(r, version)
 	if err != nil {
@@ -127,7 +127,8 @@ func loadPolicy(r reader, version uint64) (*registry.Policy, registry.OpID, erro
 	return p, registry.OpID(msg.Name()), nil
 }
 
-// SignedPolicy returns an accepted policy, in force or not. Its method Check reports a bad signature.
+// SignedPolicy returns a current or earlier policy version. A bad signature is not an error here: the result's Check method
+// reports it.
 func (s *Store) SignedPolicy(version uint64) (*registry.SignedPolicy, error) {
 	message, err := policyMessage(committed{s.db}, version)
 	if err != nil {

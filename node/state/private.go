@@ -7,17 +7,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file serves a passport holder's view of her own record. A passport consists of strands, the parts of her data.
-// Other clients see only the public strands; she also sees the private ("granted") ones.
+// This file serves a holder's view of their own passport. A passport consists of strands, the parts of the holder's data. Other
+// clients see only the public strands; the holder also sees the private ones.
 
 // maxEarlier limits the length of view.Record.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
-// Private returns the holder's own view of her record. ask is her signed request, which Private verifies. now is the
-// node's clock.
+// PrivateView returns the holder's own view of their record. ask is the holder's signed request, which PrivateView verifies. now
+// is the node's clock.
 //
-// Unlike Record, it includes the granted strands. It also works for a passport that has moved and is not purged yet,
-// and for a deactivated one. The view must not be cached or shown to anyone else.
+// Unlike Record, it includes the private strands. It also works for a passport that has moved and is not purged yet, and for a
+// deactivated one. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
 func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
@@ -48,7 +48,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*view.Record, e
 		}
 	}
 
-	// Add the clear text of the strands that she has removed recently. Undoing the removal would bring them back.
+	// Add the disclosures of recently removed strands, which undoing the removal would restore.
 	kept, err := keptStrands(committed{s.db}, rec)
 	if err != nil {
 		return nil, err

@@ -14,16 +14,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file stores the published checkpoint, which is the signed size and root of the Merkle log, and gives signers
-// and readers access to the log.
+// This file stores the published checkpoint, which is the signed size and root of the log's Merkle tree, and gives signers and
+// readers access to that tree.
 //
-// The log has one leaf for each entry of the journal, the registry's change feed. A checkpoint always ends in a seal:
-// a leaf with the root of the Merkle map, which summarises the entries of each record. A restore from a backup begins
-// a new timeline of the journal. Each timeline signs under its own log name, the origin.
+// The tree has one leaf for each log entry. A checkpoint always ends in a seal: a leaf with the root of the Merkle map, which
+// summarises the entries of each record. A restore from a backup begins a new timeline. Each timeline signs under its own log
+// name, the origin.
 
-// Publication is the newest signed checkpoint in one timeline of the journal. It must not be modified.
+// Publication is the newest signed checkpoint of one timeline. It must not be modified.
 type Publication struct {
-	proof.Checkpoint        // without Quorum
+	proof.Checkpoint        // its Quorum field is not set
 	Key              string // note verifier key of the log's signature
 
 	// The parts that all proof bundles for this checkpoint share.
@@ -32,8 +32,8 @@ type Publication struct {
 	subjects  *merkle.Map // the map as of the seal; nil if the seal was more than maxRewind entries old at startup
 }
 
-// maxRewind limits how many journal entries a node reads at startup to roll the newest map back to the published one.
-// The published seal is older than that only if the registry has stopped publishing.
+// maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
+// seal is further behind only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of a timeline.
@@ -42,8 +42,8 @@ type checkpointRow struct {
 	Command []byte
 }
 
-// CheckpointProposal returns a proposal to publish a signed checkpoint. key is the note verifier key of its
-// signature. The command must be alone in its entry.
+// CheckpointProposal returns a proposal to publish a signed checkpoint. key is the note verifier key of its signature. The
+// command must be the only one in its Raft entry.
 func CheckpointProposal(key, signed string) (Proposal, error) {
 	c := Command{Type: CheckpointCommand, Bytes: []byte(key + "\n" + signed)}
 	_, err := parsePublication(c.Bytes)
@@ -108,7 +108,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	return Result{}, a.w.setRow(checkpointKey(p.Epoch), &checkpointRow{Command: c.Bytes})
 }
 
-// IfRootDiffers tells the operator what to do with a node whose log differs from that of the majority.
+// RootMismatchAdvice tells the operator what to do with a node whose log root differs from the majority's.
 const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: " +
 	"it gets the state of the others"
 
@@ -119,9 +119,9 @@ func (s *Store) addSealProof(p *Publication) error {
 		return err
 	}
 
-	root, epoch, _ := seal.Seal()
-	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(seal.Time())}
-	p.Epoch = epoch
+	root, timeline, _ := seal.Seal()
+	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: timeline, Time: registry.Millis(seal.Time())}
+	p.Epoch = timeline
 	p.Time = p.seal.Time.Time()
 	p.sealProof = p.SealProof(hashes)
 	return nil
@@ -170,7 +170,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 	return nil
 }
 
-// endPublication retires the published checkpoint when its timeline ends. It is no longer used for proofs, because
+// endPublication retires the published checkpoint when its timeline ends. The checkpoint is then not used for proofs, because
 // readers may have seen later checkpoints that the registry has lost.
 func (cur *visibleState) endPublication() {
 	if cur.publication != nil {
@@ -179,25 +179,25 @@ func (cur *visibleState) endPublication() {
 	cur.publication = nil
 }
 
-// sealed reports whether the log ends in a seal of the present timeline.
+// sealed reports whether the log's Merkle tree ends in a seal of the current timeline.
 func (cur *visibleState) sealed() bool {
-	_, epoch, ok := cur.lastLeaf.Seal()
-	return ok && epoch == cur.timelines.Present().Epoch
+	_, timeline, ok := cur.lastLeaf.Seal()
+	return ok && timeline == cur.timelines.Present().Epoch
 }
 
-// Log gives signers and readers access to a store's Merkle log. It is safe for concurrent use.
+// Log gives signers and readers access to the log's Merkle tree, checkpoints and proofs. It is safe for concurrent use.
 type Log struct{ s *Store }
 
-// Log returns the log of the journal.
+// Log returns a handle to the log's Merkle tree, checkpoints and proofs.
 func (s *Store) Log() Log { return Log{s} }
 
-// Head returns the size and the root of the log, published or not.
+// Head returns the current size and root of the log's Merkle tree, which may be ahead of the published checkpoint.
 func (l Log) Head() (size int64, root merkle.Hash) {
 	log := l.s.visible.Load().trees.Log
 	return log.Size(), log.Root()
 }
 
-// Published returns the newest checkpoint, or nil if none was published in the present timeline.
+// Published returns the newest checkpoint, or nil if none was published in the current timeline.
 func (l Log) Published() *Publication { return l.s.visible.Load().publication }
 
 // Latest returns the newest checkpoint of any timeline, or nil if there is none.
@@ -225,16 +225,16 @@ func (l Log) Latest() (*Publication, error) {
 	return nil, nil
 }
 
-// NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
-// channel before the call of Published.
+// NotifyPublished returns a channel that is closed when the next checkpoint is published. To miss none, get the channel before
+// calling Published.
 func (l Log) NextPublished() <-chan struct{} {
 	l.s.notifier.mu.Lock()
 	defer l.s.notifier.mu.Unlock()
 	return l.s.notifier.published
 }
 
-// Former returns the last signed checkpoint that the registry still has of each earlier timeline, oldest
-// first. The caller must not modify the list.
+// FormerCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The caller must
+// not modify the list.
 func (l Log) Former() []string { return l.s.visible.Load().former }
 
 // Unpublished returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
@@ -247,8 +247,8 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 		return c, false
 	}
 
-	// The origin ends in the timeline's epoch, unless the journal was certainly never restored. That is certain
-	// only if the first timeline began with an empty journal: the first cluster version did not record restores.
+	// The origin ends in the timeline number, unless the registry was certainly never restored. That is certain only if the first
+	// timeline began with an empty log, because cluster version 1 did not record restores.
 	suffix := present.Epoch
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
@@ -259,10 +259,10 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	}, true
 }
 
-// Holds checks that the stored log has this root at this size, and that its last leaf at that size is a seal.
+// CheckRoot checks that the stored log has this root at this size, and that its last leaf at that size is a seal.
 //
-// The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged
-// tile never causes that error.
+// The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged tile never
+// causes that error.
 func (l Log) Holds(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)
 	if err == nil {
@@ -286,7 +286,7 @@ func (l Log) ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, er
 	return p.ConsistencyProof, err
 }
 
-// Prefix is ProveConsistency together with the log's root at that size.
+// Prefix returns the log's root at size, and the consistency proof from there to the checkpoint c.
 func (l Log) Prefix(size int64, c proof.Checkpoint) (proof.Prefix, error) {
 	return c.Prefix(size, trees.Tiles{Reader: l.s.db})
 }
@@ -331,8 +331,8 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	return l.PendingTile(t)
 }
 
-// PendingTile is Tile for the log up to its newest seal, published or not. An auditor needs these leaves
-// before it cosigns them.
+// PendingTile is like Tile, but serves the log up to its newest seal, even if that is not published yet. An auditor needs these
+// leaves before it cosigns them.
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 	if cur := l.s.visible.Load(); !cur.sealed() || !t.In(cur.trees.Log.Size()) {
 		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+

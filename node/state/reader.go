@@ -66,7 +66,7 @@ func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err er
 
 func (p *bloomReader) close() {
 	if p.it != nil {
-		_ = p.it.Close() // view has returned its errors
+		_ = p.it.Close() // view has already returned any iterator error
 		p.it = nil
 	}
 }

@@ -151,8 +151,8 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// checkHome returns an error of kind Misdirected if the record id does not reside in this registry's country, here.
-// rec is nil if the record has no row.
+// checkHome returns an error of kind Misdirected unless the record id resides in here, which is this registry's country. rec is
+// nil if the record has no row.
 func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	if rec == nil {
 		return checkIssuedIn(id, here)
@@ -228,8 +228,8 @@ func (o *operationRow) operation() (*registry.Operation, error) {
 	return op, nil
 }
 
-// opName returns the name of the operation that contains the record in force. The name is a hash, and is computed
-// only if the operation is neither the create nor the head.
+// opName returns the name of the operation that holds the current record. The name is a hash, and is computed only if the
+// operation is neither the create nor the head.
 func (rec *record) opName() registry.OpID {
 	switch rec.lineage.RecordSeq {
 	case 0:
@@ -289,7 +289,8 @@ func (s *strandRow) disclosure() registry.Disclosure {
 	return registry.Disclosure{Text: string(text), Digest: digestOf(text), Strand: *s.Strand.strand()}
 }
 
-// usualDisclosure is room for the text of most disclosures. A buffer of a constant size stays on the stack, and leaves no garbage.
+// typicalDisclosureBytes is a buffer size that fits most disclosures. A buffer of constant size stays on the stack, which avoids
+// a heap allocation.
 const usualDisclosure = 512
 
 func (s *strandRow) appendText(dst []byte) []byte {

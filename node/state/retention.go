@@ -6,24 +6,24 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides how long disclosures are kept. A disclosure is the clear text of a strand, a part of a
-// passport's data; the signed record has only its digest.
+// This file decides how long disclosures are kept. A disclosure is the clear text of a strand, a part of a passport's data; the
+// signed record has only its digest.
 //
-// For some time after an operation (the recovery window), the holder can undo it with a stronger key. This is called a
-// recovery. It restores the version before the operation, called the operation's base. So a disclosure must be kept
-// while the current record refers to it, or the base of an undoable operation does.
+// For some time after an operation (the recovery window), the holder can undo it with a stronger key. This is called a recovery.
+// It restores the version before the operation, called the operation's base. So a disclosure must be kept while the current
+// record refers to it, or the base of an undoable operation does.
 //
-// For example, with a window of three days, an update on Monday removes a strand. Its disclosure is kept until
-// Thursday. If the bases of several undoable operations refer to a disclosure, the newest operation counts.
+// For example, with a window of three days, an update on Monday removes a strand. Its disclosure is kept until Thursday. If the
+// bases of several undoable operations refer to a disclosure, the newest operation sets the expiry.
 //
-// Such disclosures are stored in spaceDisclosure, and each has a task in spaceDue that drops it when it expires. A
-// later policy with a longer window does not by itself change these times.
+// Such disclosures are stored in spaceDisclosure, and each has a task in spaceDue that drops it when it expires. A later policy
+// with a longer window does not by itself change these times.
 
 // retention computes when disclosures expire, as of one operation that is being applied.
 type retention struct {
 	a       *applier
 	before  *record                       // the record before the operation
-	next    []registry.EffectiveOperation // the operations that are undoable after it
+	next    []registry.EffectiveOperation // the operations that are undoable once this operation is applied
 	records map[uint64][]registry.Digest  // cache: the strand digests of each base, by seq
 }
 
@@ -37,7 +37,7 @@ func (a *applier) newRetention(valid validatedOp) *retention {
 
 // until returns the time at which disclosure d expires, or 0 if no undoable operation needs it.
 func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
-	for _, s := range slices.Backward(ret.next) { // times rise, so the first hit is the latest
+	for _, s := range slices.Backward(ret.next) { // sorted by time, so the first match expires last
 		digests, err := ret.digests(s.Base)
 		if err != nil {
 			return 0, err
@@ -158,7 +158,7 @@ func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Di
 	return a.keep(next.ref, digest, kept)
 }
 
-// keep stores a disclosure that the record in force does not refer to, and schedules its removal.
+// keep stores a disclosure that the current record does not refer to, and schedules its removal.
 func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	d := digest.Bytes()
 	if err := a.w.setRow(r.disclosure(d), row); err != nil {

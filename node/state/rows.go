@@ -10,17 +10,16 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file defines the values that are stored in Pebble. A value is one version byte followed by one of the structs
-// below, encoded as an array in core deterministic CBOR (RFC 8949, section 4.2). Journal rows have their own layout
-// (journal.go).
+// This file defines the values that are stored in Pebble. A value is one version byte followed by one of the structs below,
+// encoded as an array in core deterministic CBOR (RFC 8949, section 4.2). Log entries have their own layout (logentry.go).
 //
-// These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version
-// and a new cluster version.
+// These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version and a new
+// cluster version.
 
 const rowVersion = 1
 
-// maxRow limits the size of a row to decode. It is far above the largest legal row, a passport with 64 strandRows and one
-// day of quota counts.
+// maxRow limits the size of a row to decode. It is far above the largest legal row, a passport with 64 strands and one day of
+// quota counts.
 const maxRow = 4 << 20
 
 // recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. The
@@ -28,17 +27,17 @@ const maxRow = 4 << 20
 type recordRow struct {
 	_         struct{} `cbor:",toarray"`
 	Lineage   lineageRow
-	Position  uint64 // position in the journal (the change feed) of the record's last public change
+	Position  uint64 // log position of the record's last public change
 	Rotation  []jws.Multikey
 	Keys      []keyRow
-	Op        *operationRow // the signed change that contains the record in force; its number is Lineage.RecordSeq
-	Strands   []strandRow   // the parts of a passport's data whose description is stored, in the order of their digests
-	Kept      uint64        // number of strandRows that are stored only for older versions, in spaceDisclosure
+	Op        *operationRow // the operation that holds the current record; its seq is Lineage.RecordSeq
+	Strands   []strandRow   // the strands whose disclosures are stored, in the order of their digests
+	Kept      uint64        // number of disclosures kept only for older versions, in spaceDisclosure
 	OrgStatus *orgStatusRow // nil for a passport
 }
 
-// lineageRow is a stored registry.Lineage: what the rules need to know about a record's past. That past is a list of signed
-// changes, called operations, which are numbered by seq.
+// lineageRow is a stored registry.Lineage: the summary of a record's history that validation needs. The history is a list of
+// signed changes, called operations, which are numbered by seq.
 type lineageRow struct {
 	_         struct{} `cbor:",toarray"`
 	Kind      uint8
@@ -47,13 +46,13 @@ type lineageRow struct {
 	Seq       uint64
 	Created   registry.Millis
 	Updated   registry.Millis
-	RecordSeq uint64 // seq of the operation that contains the record in force
+	RecordSeq uint64 // seq of the operation that holds the current record
 	Stack     []stackRow
 	Recent    []recentRow
 	Moves     []lineageMove `cbor:"-"` // moves between countries; stored by movedRow
 }
 
-// movedRow is how a recordRow with moves is stored. Its first byte is movedVersion.
+// movedRow is the stored form of a recordRow whose passport has moved between countries. Its version byte is movedVersion.
 type movedRow struct {
 	_      struct{} `cbor:",toarray"`
 	Record *recordRow
@@ -87,7 +86,7 @@ type stackRow struct {
 type recentRow struct {
 	_    struct{} `cbor:",toarray"`
 	Time registry.Millis
-	Act  uint8 // with undoneBit
+	Act  uint8 // a code from actCodes, possibly with undoneBit set
 }
 
 // undoneBit in recentRow.Act marks an operation that was undone, from cluster version 7 on.
@@ -110,7 +109,7 @@ type messageRow struct {
 	Signature []byte
 }
 
-// operationRow is an accepted operation, with its position in the journal and the leader's time when it was accepted.
+// operationRow is an accepted operation, with its log position and the leader's time when it was accepted.
 type operationRow struct {
 	_        struct{} `cbor:",toarray"`
 	Message  messageRow
@@ -121,7 +120,7 @@ type operationRow struct {
 }
 
 // strandRow is a strand, one part of a passport's data. Plain is its disclosure, the JSON text that describes it. Strand is the
-// same text decoded. Having both costs hardly any disk space, because compression finds the repetition.
+// same text decoded. Storing both costs hardly any disk space, because compression removes the repetition.
 type strandRow struct {
 	_        struct{} `cbor:",toarray"`
 	Plain    []byte
@@ -150,7 +149,7 @@ type acceptedRow struct {
 	Count    uint64
 }
 
-// keptRow is a row of spaceDisclosure: a strand that only older versions have. It is kept until the time Until has passed.
+// keptRow is a row of spaceDisclosure: a strand that only older record versions refer to. It expires after Until.
 type keptRow struct {
 	_      struct{} `cbor:",toarray"`
 	Strand strandRow
@@ -160,17 +159,17 @@ type keptRow struct {
 // orgStatusRow is the accreditation of an organisation, and the effective status derived from that.
 type orgStatusRow struct {
 	_         struct{}           `cbor:",toarray"`
-	Status    registry.OrgStatus // of the statement in force; empty if there is none
+	Status    registry.OrgStatus // from the latest status statement; empty if there is none
 	Epoch     uint64
 	Iat       int64
 	Reason    string
-	Seq       uint64             // the operation that the last active status accredited
+	Seq       uint64             // seq of the operation that the last "active" statement accredited
 	Effective registry.OrgStatus // derived from Status and the record in force
 	Since     registry.Millis    // when Effective began
-	Count     uint64             // number of journal entries about the effective status
+	Count     uint64             // number of log entries for changes of the effective status
 }
 
-// statementRow is an accepted status or acceptance, or a policy that has a journal entry.
+// statementRow is a stored status statement or acceptance, or a policy that has a log entry.
 type statementRow struct {
 	_        struct{} `cbor:",toarray"`
 	Message  messageRow
@@ -178,7 +177,7 @@ type statementRow struct {
 	Time     registry.Millis
 }
 
-// knownRow is a row of spaceStatement. It has the result of a statement, to return if the statement is sent again.
+// knownRow is a row of spaceStatement. It holds a statement's result, which is returned if the statement is sent again.
 type knownRow struct {
 	_        struct{} `cbor:",toarray"`
 	ID       ref
@@ -195,7 +194,7 @@ type countersRow struct {
 	Policy         uint64 // version of the policy in force; 0 if there is none
 }
 
-// timelineRow is an Timeline without its number, which is in the key.
+// timelineRow is a stored Timeline without its number, which is in the key.
 type timelineRow struct {
 	_        struct{} `cbor:",toarray"`
 	Name     [16]byte

@@ -12,56 +12,57 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file wipes erased data from the tables, which is called scrubbing. Deleting a key in Pebble only adds a tombstone, and the
-// old value stays in the files until a compaction. So ApplyBatch queues each such key (scrub_queue.go), and a pass forces the
-// compactions. A pass has three phases, each in bounded steps:
+// This file implements the erasure scrub, which wipes erased data from the SSTables. Deleting a key in Pebble only adds a
+// tombstone, and the old value stays in the files until a compaction. So ApplyBatch queues each such key (scrub_queue.go), and a
+// scrub pass forces the compactions. A pass has three phases, each in bounded steps:
 //
 //  1. It writes each queued key again.
-//  2. It pushes the tables with these writes down to the last level. On the way they meet all old values (scrub_tables.go).
+//  2. It compacts the tables with these writes down to the last level, which drops all old values (scrub_tables.go).
 //  3. It waits until the replaced tables are deleted.
 
-// scrubRow is the progress of the latest pass. It is a row of the state, so it matches the tables after a crash, and in a copy.
+// scrubRow is the progress of the latest scrub pass. It is stored in the same database, so it stays consistent with the SSTables
+// after a crash, and in a copy.
 type scrubRow struct {
 	_         struct{}        `cbor:",toarray"`
-	Clean     uint64          // no table holds what the Raft entries up to this index have erased
-	Through   uint64          // what Clean will be after the pass
-	Began     registry.Millis // by the caller's clock
-	Rewritten uint64          // the keys that were queued up to this index are written again
-	Fence     uint64          // Pebble's sequence number after the last of these writes; 0 during the first phase
+	Clean     uint64          // data erased up to this Raft index is gone from all tables
+	Through   uint64          // the value of Clean once the pass completes
+	Began     registry.Millis // start time of the pass, by the caller's clock
+	Rewritten uint64          // the keys queued up to this Raft index have been rewritten
+	Fence     uint64          // Pebble's sequence number after the last rewrite; 0 during the first phase
 }
 
-// scrubPass is a scrubRow with what is only kept in memory.
+// scrubPass is a scrubRow plus the progress that is held only in memory.
 type scrubPass struct {
 	scrubRow
 
-	// The keys before position are done. After a restart, the next step finds it again from the tables.
+	// The tables before the key position are compacted. After a restart, the next step recomputes position from the tables.
 	position  []byte
-	compacted float64 // their share of the tables' bytes
+	compacted float64 // the fraction of table bytes before position
 }
 
-// tableScrub is the part of a Store that scrubs.
+// tableScrub holds a Store's state for the erasure scrub.
 type tableScrub struct {
-	stepping *semaphore.Weighted // held during each step; guards changes of pass
+	stepping *semaphore.Weighted // held during each step; guards writes to pass
 	pass     atomic.Pointer[scrubPass]
 	events   tableEvents
 }
 
-// ScrubStatus says how far erased data has left the tables.
+// ScrubStatus is the progress of the erasure scrub, which wipes erased data from the database files.
 type ScrubStatus struct {
-	Clean    uint64          // no table holds what the Raft entries up to this index have erased
+	Clean    uint64          // data erased up to this Raft index is gone from all tables
 	Running  bool            // a pass has begun, and needs more calls of ScrubStep
 	Began    registry.Millis // when the latest pass began; 0 if there was none
-	Progress float64         // about which share of the running pass is done; 1 if none runs
+	Progress float64         // approximate completed fraction of the running pass; 1 if none is running
 
-	// These count the compactions that ended during a step, since the store was opened.
-	CompactedBytes    uint64 // written by all of them
-	LargestCompaction uint64 // bytes read by the largest
+	// These fields cover the compactions that ended during a scrub step, since the store was opened.
+	CompactedBytes    uint64 // total bytes written
+	LargestCompaction uint64 // bytes read by the largest compaction
 }
 
 // rewriteShare is the part of ScrubStatus.Progress that the first phase accounts for.
 const rewriteShare = 0.1
 
-// ScrubStatus returns the current status. It does not wait for a step.
+// ScrubStatus returns the progress of the erasure scrub. It does not wait for a running step.
 func (s *Store) ScrubStatus() ScrubStatus {
 	pass := s.scrub.pass.Load()
 	status := ScrubStatus{Clean: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
@@ -73,9 +74,9 @@ func (s *Store) ScrubStatus() ScrubStatus {
 	return status
 }
 
-// BeginScrub begins a pass for everything that is erased so far, in place of a running one. It does nothing if the latest pass
-// covers all of that. To wipe the data, the caller must also truncate the Raft log up to ErasureIndex, and delete older
-// snapshots of the state.
+// BeginScrub begins a scrub pass over all data erased so far, replacing any running pass. It does nothing if the latest pass
+// already covers all erasures. To wipe the data completely, the caller must also truncate the Raft log up to ErasureIndex, and
+// delete older snapshots of the state.
 func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
@@ -88,7 +89,7 @@ func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 		return nil
 	}
 
-	// Flushes and compactions keep everything that an open snapshot can read.
+	// Wait for open snapshots, because flushes and compactions keep everything that a snapshot can read.
 	if err := s.snaps.awaitOpen(ctx); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
 	}
@@ -123,7 +124,7 @@ func (s *Store) ScrubStep(ctx context.Context) error {
 	return nil
 }
 
-// rewritePage is about how many queued keys one step writes again.
+// rewritePage is the approximate number of queued keys that one scrub step rewrites.
 const rewritePage = 1024
 
 func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
@@ -139,7 +140,8 @@ func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
 	return s.savePass(pass)
 }
 
-// fenceStep ends the first phase. Tables that have only later writes are of no concern to this pass.
+// fenceStep ends the first phase by recording the newest sequence number as the fence. The pass ignores tables that hold only
+// later writes.
 func (s *Store) fenceStep(pass scrubPass) error {
 	if err := s.Flush(); err != nil {
 		return err
@@ -153,10 +155,10 @@ func (s *Store) fenceStep(pass scrubPass) error {
 	if err := s.savePass(pass); err != nil {
 		return err
 	}
-	return s.Flush() // or a crash would make the pass start over, with a later fence
+	return s.Flush() // otherwise a crash would restart the pass with a later fence
 }
 
-// compactStep pushes the next table down. If none is left, it ends the pass.
+// compactStep compacts the next table down towards the last level. If no table is left, it ends the pass.
 func (s *Store) compactStep(ctx context.Context, pass scrubPass) error {
 	more, err := s.seekTable(&pass)
 	if err != nil {
@@ -167,7 +169,7 @@ func (s *Store) compactStep(ctx context.Context, pass scrubPass) error {
 		if err := s.compactRange(ctx, pass.position, keyAfter(pass.position)); err != nil {
 			return err
 		}
-		// Seek at once, before new writes sink to this position.
+		// Seek again at once, before background compactions move new writes down to this position.
 		more, err = s.seekTable(&pass)
 		if err != nil {
 			return err
@@ -205,7 +207,7 @@ func (s *Store) loadPass() error {
 		return fmt.Errorf("row %s: %w", keyScrub, err)
 	}
 
-	// An earlier release records no pass. It dequeues what it has wiped.
+	// Earlier releases store no pass, but dequeue the erasures that they have wiped. So an empty queue means that all are wiped.
 	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
 		erasure := s.ErasureIndex()
 		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}

@@ -13,9 +13,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file has the queue of keys whose old values must leave the files: the rows of spaceScrub, in the order of Raft's entries.
+// This file holds the queue of keys whose old values must be wiped from the files. Its rows are in spaceScrub, ordered by Raft
+// index.
 
-// queueScrub queues a key, with the time of the entry that is being applied.
+// queueScrub queues a key for the erasure scrub, with the time of the Raft entry that is being applied.
 func (a *applier) queueScrub(key []byte) {
 	a.w.add(scrubKey(a.w.applied.Index, key), be64(uint64(a.batch.Time)))
 	a.w.applied.Erasure = a.w.applied.Index
@@ -39,8 +40,8 @@ func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
 	return scrubIndex(it.Key()), at, nil
 }
 
-// DequeueErasures forgets the erasures up to a Raft index, but none beyond ScrubStatus.Clean. The queue names the erased keys, so
-// its rows are wiped from the files too.
+// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. The queue
+// contains the erased keys, so its rows are wiped from the files too.
 func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
@@ -57,7 +58,7 @@ func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
 	return nil
 }
 
-// wipeRange durably deletes the rows from start to before end, and removes them from the files.
+// wipeRange durably deletes the rows in [start, end), and removes them from the files.
 func (s *Store) wipeRange(ctx context.Context, start, end []byte) error {
 	if err := s.db.DeleteRange(start, end, pebble.NoSync); err != nil {
 		return err
@@ -74,7 +75,7 @@ func (s *Store) wipeRange(ctx context.Context, start, end []byte) error {
 	return s.awaitDeletions(ctx)
 }
 
-// queueBetween returns an iterator over the rows that the entries after..through have queued, without the entry after.
+// queueBetween returns an iterator over the rows queued by the Raft entries in (after, through].
 func (s *Store) queueBetween(after, through uint64) (*pebble.Iterator, error) {
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: scrubKey(after+1, nil), UpperBound: scrubKey(through+1, nil)})
 	if err != nil {
@@ -83,8 +84,8 @@ func (s *Store) queueBetween(after, through uint64) (*pebble.Iterator, error) {
 	return it, nil
 }
 
-// queuedKeys returns the distinct keys of queueBetween, sorted. Once it has read limit rows, it stops at the end of an entry.
-// reached is the index up to which it has read all rows.
+// queuedKeys returns the distinct keys queued by the Raft entries in (after, through], sorted. Once it has read limit rows, it
+// stops at the end of the current entry. reached is the Raft index up to which it has read all rows.
 func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, reached uint64, err error) {
 	it, err := s.queueBetween(after, through)
 	if err != nil {
@@ -132,7 +133,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 
 // rewriteChunk rewrites a few keys in one batch. It blocks ApplyBatch meanwhile.
 func (s *Store) rewriteChunk(keys [][]byte) error {
-	s.applying.Lock() // otherwise this could overwrite a newer value of ApplyBatch
+	s.applying.Lock() // otherwise this could overwrite a newer value that ApplyBatch wrote
 	defer s.applying.Unlock()
 	batch := s.db.NewBatch()
 	defer batch.Close()

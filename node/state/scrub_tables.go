@@ -18,14 +18,14 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// This file chooses, compacts and deletes the tables of a scrub's pass.
+// This file selects, compacts and deletes the SSTables in a pass of the erasure scrub.
 
-// maxSelectiveRows is the number of queued rows up to which a pass looks for the tables that have their keys. Keys are random, so
-// more of them touch most tables anyway.
+// maxSelectiveRows is the longest queue for which a pass compacts only the tables that cover queued keys. Keys are random, so a
+// longer queue touches most tables anyway.
 const maxSelectiveRows = 4096
 
-// seekTable moves the pass to the first key at which a table above the last level still has writes from before the fence. It
-// reports whether there is one.
+// seekTable advances pass.position to the first key at which a table above the last level still holds writes from before
+// pass.Fence. It reports whether there is such a key.
 func (s *Store) seekTable(pass *scrubPass) (found bool, err error) {
 	keys, reached, err := s.queuedKeys(pass.Clean, pass.Through, maxSelectiveRows)
 	if err != nil {
@@ -71,13 +71,13 @@ func (s *Store) seekTable(pass *scrubPass) (found bool, err error) {
 // endsBefore reports whether all keys of a table are less than key.
 func endsBefore(table pebble.SSTableInfo, key []byte) bool {
 	order := bytes.Compare(table.Largest.UserKey, key)
-	if table.Largest.IsExclusiveSentinel() { // the end of a deleted range
+	if table.Largest.IsExclusiveSentinel() { // the exclusive end of a range deletion
 		return order <= 0
 	}
 	return order < 0
 }
 
-// shareBefore returns the share of all bytes that is in tables which end before key.
+// shareBefore returns the fraction of all table bytes that lies in tables ending before key.
 func shareBefore(levels [][]pebble.SSTableInfo, key []byte) float64 {
 	var before, total uint64
 	for _, table := range slices.Concat(levels...) {
@@ -99,18 +99,19 @@ func newestWrite(levels [][]pebble.SSTableInfo) (newest uint64) {
 
 func keyAfter(key []byte) []byte { return append(bytes.Clone(key), 0) }
 
-// compactRange pushes the tables that overlap a range down, level by level. For a single key, each compaction has one table and
-// what it overlaps in the next level. Pebble cuts its tables so that this is about ten times their size.
+// compactRange compacts the tables that overlap a range, level by level. For a single key, each compaction reads one table and
+// the tables that it overlaps in the next level. Pebble splits its tables so that this overlap is about ten times the table's
+// size.
 func (s *Store) compactRange(ctx context.Context, start, end []byte) error {
 	s.scrub.events.counting.Store(true)
 	defer s.scrub.events.counting.Store(false)
 	return s.db.Compact(ctx, start, end, false)
 }
 
-// deletionPoll is how often awaitDeletions looks at the directory.
+// deletionPoll is the initial interval at which awaitDeletions lists the directory.
 const deletionPoll = 10 * time.Millisecond
 
-// awaitDeletions waits until the tables that are obsolete now are deleted. It does not wait for those that become obsolete later.
+// awaitDeletions waits until all currently obsolete tables are deleted. It does not wait for tables that become obsolete later.
 func (s *Store) awaitDeletions(ctx context.Context) error {
 	waiting, err := s.unlistedTables()
 	if err != nil {
@@ -134,8 +135,8 @@ func (s *Store) awaitDeletions(ctx context.Context) error {
 	return nil
 }
 
-// unlistedTables returns the names of the tables in the directory that are no part of the database. Each is obsolete, or is still
-// being written.
+// unlistedTables returns the names of the table files in the directory that are not part of the database. Each is either obsolete
+// or still being written.
 func (s *Store) unlistedTables() (map[string]bool, error) {
 	names, err := s.fs.List(s.dir)
 	if err != nil {
@@ -172,9 +173,9 @@ func (s *Store) retryDeletions() error {
 	return nil
 }
 
-// tableEvents collects what Pebble reports about its tables. It is safe for concurrent use.
+// tableEvents collects Pebble's table deletion and compaction events. It is safe for concurrent use.
 type tableEvents struct {
-	undeleted sync.Map    // its keys are the paths of obsolete tables whose deletion has failed
+	undeleted sync.Map    // set of the paths of obsolete tables that could not be deleted
 	counting  atomic.Bool // a scrub is compacting
 
 	mu               sync.Mutex
@@ -193,7 +194,7 @@ func (e *tableEvents) tableDeleted(info pebble.TableDeleteInfo) {
 }
 
 func (e *tableEvents) compactionEnded(info pebble.CompactionInfo) {
-	if !e.counting.Load() || info.Reason == "move" { // a move only lists a table in another level
+	if !e.counting.Load() || info.Reason == "move" { // a move only reassigns a table to another level
 		return
 	}
 

@@ -15,8 +15,8 @@ import (
 
 // This file verifies the signatures in the Raft entries that this node did not propose.
 //
-// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same one. It depends only
-// on the command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
+// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same result. It depends
+// only on the command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
 
 // receivedObject is the signed object of a command that this node has decoded.
 type receivedObject struct {
@@ -24,18 +24,18 @@ type receivedObject struct {
 	parseErr error
 
 	message jws.Message // zero if formErr is set
-	formErr error       // the bytes are not a JWS with the disclosures that it lists
+	formErr error       // set unless the bytes are a JWS whose payload lists all attached disclosures
 
-	key       jws.Multikey // with which the signature was verified
-	signature error        // the result
+	key       jws.Multikey // the key against which the signature was checked
+	signature error        // the verification error; nil if the signature is valid
 }
 
-// decodeEntries returns the batch of each entry that has one and is not applied yet. It parses and verifies their commands on all
+// decodeEntries decodes the batch of each command entry that is not applied yet. It parses and verifies the commands on all
 // cores. The batch of a damaged entry is nil.
 func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	applied, _ := s.Applied()
 	batches := make([]*Batch, len(entries))
-	changed := make([]*Batch, len(entries)) // own batches whose bytes have changed since they were encoded
+	changed := make([]*Batch, len(entries)) // batches that this node proposed, but whose bytes have changed since
 	var unchecked []*Command
 	for i, e := range entries {
 		if e.Configuration || e.Index <= applied {
@@ -63,7 +63,8 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	}
 	s.receiveAll(unchecked)
 
-	// A damaged entry can stop all other nodes. This node then applies what it proposed, so that a recovery has a survivor.
+	// If an entry was damaged after this node encoded it, it can stop all other nodes. This node then applies the batch that it
+	// proposed, so that one node survives for a recovery.
 	for i, own := range changed {
 		if own != nil && s.stopsNodes(batches[i]) {
 			batches[i] = own
@@ -72,7 +73,8 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	return batches
 }
 
-// stopsNodes reports whether damage keeps nodes from applying a decoded batch, which may be nil.
+// isFatalToApply reports whether the batch b is so damaged that a node would stop rather than apply it. b is nil if it could not
+// be decoded.
 func (s *Store) stopsNodes(b *Batch) bool {
 	if b == nil {
 		return true
@@ -81,7 +83,7 @@ func (s *Store) stopsNodes(b *Batch) bool {
 	return s.ClusterVersion() < versionWithSignatures && slices.ContainsFunc(b.Commands, unparsed)
 }
 
-// receiveAll sets the field received of each command.
+// receiveAll parses and verifies the commands in parallel, and stores each result in the command's received field.
 func (s *Store) receiveAll(commands []*Command) {
 	var next atomic.Int64
 	work := func() {
@@ -99,8 +101,8 @@ func (s *Store) receiveAll(commands []*Command) {
 	workers.Wait()
 }
 
-// receive parses the object of a command, and verifies it with the key that r shows. Earlier commands may still change that key, so
-// checkSignature looks it up again.
+// receive parses a command's object, and verifies its signature with the key currently stored in r. Commands that are applied
+// earlier may still change that key, so checkSignature looks it up again.
 func receive(r reader, c *Command) *receivedObject {
 	o := new(receivedObject)
 	o.object, o.parseErr = specOf(c.Type).replay(c.Bytes)
@@ -110,7 +112,7 @@ func receive(r reader, c *Command) *receivedObject {
 		o.message, o.formErr = parseEnvelope(c.Bytes)
 	}
 
-	key, _ := signingKey(r, c, o.message) // checkSignature reports a failure of the store
+	key, _ := signingKey(r, c, o.message) // if the store fails, checkSignature reports it
 	o.verify(key)
 	return o
 }
@@ -201,10 +203,10 @@ func (a *applier) rejectsBadSignatures() bool {
 
 // BadSignature describes a committed command whose signature does not verify.
 type BadSignature struct {
-	Index    uint64 // of the Raft entry
+	Index    uint64 // index of the Raft entry
 	What     CommandType
 	Why      error
-	Rejected bool // false below cluster version 8, where the signature makes no difference
+	Rejected bool // false below cluster version 8, which applies the command regardless
 }
 
 // errDamaged is the result of a command with a bad signature. The leader verified the client's signature before it proposed the

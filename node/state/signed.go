@@ -55,7 +55,7 @@ func (c *Command) parsed(replay func([]byte) (registry.Signed, error)) (registry
 	return replay(c.Bytes)
 }
 
-// asSigned converts the result of a parser to the interface.
+// asSigned adapts a typed parser to return registry.Signed.
 func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (registry.Signed, error) {
 	return func(raw []byte) (registry.Signed, error) {
 		o, err := parse(raw)
@@ -83,7 +83,7 @@ type inputs struct {
 	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
 	proposing bool
 	zone      Zone   // the keys of other countries' registries; set only when proposing
-	epoch     uint64 // changes with each restore from a backup (see Timeline); set only when proposing
+	epoch     uint64 // the current Timeline.Number; set only when proposing
 
 	// The leader's caches of providers, local and foreign; set only when proposing.
 	keyring func(registry.ID) (registry.Keyring, error)
@@ -118,7 +118,7 @@ type outcome struct {
 	replacement *Command                       // the leader proposes this command instead of the object
 }
 
-// applyOutcome takes the results of a validation, and applies the object unless it was rejected or is a duplicate.
+// applyOutcome applies a validated object, unless validation rejected it or found it to be a duplicate.
 func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 	if refusal != nil || out.known != nil {
 		return resultOf(out.known), refusal

@@ -7,13 +7,13 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// snapshots tracks Pebble's open read snapshots, so that a scrub can wait for the ones that can still read erased
-// data. Snapshots are counted in generations, and each call of awaitOpen starts a new one.
+// snapshots tracks Pebble's open read snapshots, so that the erasure scrub can wait for those that can still read erased data.
+// Snapshots are counted in generations, and each call of awaitOpen starts a new generation.
 type snapshots struct {
 	mu  sync.Mutex
 	gen *sync.WaitGroup // counts the open snapshots of the current generation; nil before the first
 
-	ended chan struct{} // closed when all snapshots of earlier generations are; nil before the first
+	ended chan struct{} // closed once all earlier generations' snapshots are closed; initially nil
 }
 
 // snapshot is a Pebble snapshot that is counted in the generation gen.
@@ -38,7 +38,7 @@ func (s snapshot) close() {
 	s.gen.Done()
 }
 
-// awaitOpen waits until the snapshots that are open now are closed.
+// awaitOpen waits until all currently open snapshots are closed.
 func (s *snapshots) awaitOpen(ctx context.Context) error {
 	s.mu.Lock()
 	gen := s.gen
@@ -48,7 +48,7 @@ func (s *snapshots) awaitOpen(ctx context.Context) error {
 	s.ended = ended
 	s.mu.Unlock()
 
-	// If ctx ends first, the next call waits for this goroutine.
+	// This goroutine outlives the call if ctx ends first. The next call then waits for it, through s.ended.
 	go func() {
 		defer close(ended)
 		if earlier != nil {

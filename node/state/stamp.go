@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/internal/view"
 )
 
-// This file lets callers cache answers. Each record hashes to a version counter, which a commit increments when the
-// record changes. A Stamp lists the counters that an answer depends on, and Store.Current compares them.
+// This file lets callers cache responses. Each record hashes to a version counter, which a commit increments when the record
+// changes. A Stamp lists the counters that a response depends on, and Store.IsCurrent compares them.
 
-// versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records
-// share a slot, a change of one also invalidates cached answers about the other, which only costs a read.
+// versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records share a slot, a
+// change to one also invalidates the other's cached responses, which only costs a read.
 const versionSlots = 1 << 18
 
 // policySlot is the counter for changes of the policy. Every stamp includes it.

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file has the storage that all statements share. A statement is a signed object about someone else's record: a
-// status statement about an organisation, or a provider's acceptance (its promise to store a part of a passport's
-// data). A statement's name is its hash. Each accepted statement has an entry in the journal, the change feed.
+// This file has the storage that all statements share. A statement is a signed object about someone else's record: a status
+// statement about an organisation, or a provider's acceptance (its promise to store a part of a passport's data). A statement's
+// name is its hash. Each accepted statement has an entry in the registry's log.
 
 // knownStatement detects a duplicate: it returns the original result if the statement was accepted before, and nil
 // otherwise. Statements about an erased record are not recognised.
@@ -28,8 +28,8 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	return &Result{Known: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil
 }
 
-// addStatement stores an accepted statement at key, and appends its journal entry e. It also stores the result for
-// knownStatement. key must not exist yet; callers ensure that by numbering the statements in their keys.
+// addStatement stores an accepted statement at key, and appends its log entry e. It also stores the result for knownStatement.
+// key must not exist yet; callers ensure that by numbering the statements in their keys.
 func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
 	position, now := a.appendEntry(e)
@@ -59,7 +59,7 @@ func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint
 	return count + uint64(offset), failed
 }
 
-// spaceOfEntry returns the key space of the statements whose journal entries have type t.
+// spaceOfEntry returns the key space of the statements whose log entries have type t.
 func spaceOfEntry(t registry.EntryType) (space byte, ok bool) {
 	for i := range commands {
 		if slices.Contains(commands[i].entries, t) {

@@ -109,8 +109,8 @@ func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next re
 	}
 	row.accredit(next)
 
-	// The standing equals the statement's status. That holds for active too, because Accreditation.Check has verified
-	// that the accredited version matches the record in force.
+	// The effective status equals the statement's status. That holds for "active" too, because Accreditation.Check has verified
+	// that the accredited version matches the current record.
 	row.Effective = next.Status
 	row.Count = count + 1
 

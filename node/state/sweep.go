@@ -28,8 +28,8 @@ const maxSweep = 256
 // loses them, and their numbers start again.
 func (a *applier) preservesAcceptances() bool { return a.counters.ClusterVersion >= 2 }
 
-// erase replaces a record by a tombstone. purge removes the other rows of the record, usually at the end of
-// the same entry.
+// erase replaces a record with a tombstone, and schedules the purge of the record's other rows. The purge usually runs at the end
+// of the same Raft entry.
 func (a *applier) erase(before, tombstone *record) error {
 	if err := a.removeSalt(before.Op.Position); err != nil {
 		return err
@@ -41,14 +41,14 @@ func (a *applier) erase(before, tombstone *record) error {
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)
 }
 
-// schedule adds a task of kind what for a record. It becomes due once registry time is later than t.
+// schedule adds a task for a record. what is the kind of task, which becomes due once registry time is later than t.
 func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 	a.w.due(t)
 	return a.w.set(dueKey(t, what, of, nil), []byte{})
 }
 
-// removeSalt removes the salt from an entry of the journal (the change feed). The entry stays public, and has a salted
-// hash of a signed object. Without the salt, nobody can test a guessed object against that hash.
+// removeSalt removes the salt from a log entry. The entry stays public, and contains a salted hash of a signed object. Without
+// the salt, nobody can test a guessed object against that hash.
 func (a *applier) removeSalt(position uint64) error {
 	key := journalKey(position)
 	var row journalRow
@@ -144,8 +144,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes up to budget rows of a record from these key spaces, and returns the budget used. After the last row it
-// also deletes its own task, whose key is due, and returns done as true.
+// purge removes up to budget rows of a record from the given key spaces, and returns the budget used. Once no rows remain, it
+// also deletes its own task (the key due), and reports done.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)

@@ -13,23 +13,23 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Timeline is one history of the journal, the registry's change feed. A restore from a backup begins
-// a new timeline, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
-// differ from what readers saw before, and the new epoch lets them detect that.
+// Timeline is one continuous history of the registry's log. A restore from a backup begins a new timeline, and so does a quorum
+// recovery that may have lost entries. From Position on, the log may then differ from what readers saw before, and the new Number
+// lets them detect that.
 //
 // The first timeline begins when the cluster version is raised to 2. At version 1 there is none.
 type Timeline struct {
 	Epoch    uint64   // rises with each timeline
 	Name     [16]byte // random
-	Position uint64   // the previous timeline has the same journal entries before this position
-	Index    uint64   // the previous timeline has the same Raft entries up to this index
+	Position uint64   // log entries before this position are shared with the previous timeline
+	Index    uint64   // Raft entries up to this index are shared with the previous timeline
 	Began    uint64   // Raft index of the entry that began this timeline
 }
 
-// Timelines lists all timelines of a journal, oldest first. It must not be modified.
+// Timelines lists all timelines of a registry, oldest first. It must not be modified.
 type Timelines []Timeline
 
-// Present returns the newest timeline. At cluster version 1 this is the zero Timeline, whose epoch is 0.
+// Current returns the newest timeline. At cluster version 1 this is the zero Timeline, whose Number is 0.
 func (l Timelines) Present() Timeline {
 	if len(l) == 0 {
 		return Timeline{}
@@ -37,9 +37,9 @@ func (l Timelines) Present() Timeline {
 	return l[len(l)-1]
 }
 
-// Shared returns the prefix that the timeline with this epoch shares with the present one: the journal entries
-// before position, and the Raft entries up to index. For the present timeline, both are math.MaxUint64. Epoch 0
-// also means the present one. known is false if the journal has no timeline with this epoch.
+// SharedPrefix returns the history that the timeline with this number shares with the current timeline: the log entries before
+// position, and the Raft entries up to index. For the current timeline, both are math.MaxUint64. Number 0 also means the current
+// timeline. known is false if there is no timeline with this number.
 func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -57,11 +57,11 @@ func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	return 0, 0, false
 }
 
-// Timelines returns the journal's timelines as of the last commit.
+// Timelines returns the registry's timelines as of the last commit.
 func (s *Store) Timelines() Timelines { return s.visible.Load().timelines }
 
-// Registry returns the identity of the registry, which is the name of its first timeline. It is the same on all
-// nodes and in all backups, and never changes. ok is false at cluster version 1.
+// RegistryID returns the registry's random ID, which is the Name of its first timeline. It is the same on all nodes and in all
+// backups, and never changes. ok is false at cluster version 1.
 func (s *Store) Registry() (name [16]byte, ok bool) {
 	l := s.Timelines()
 	if len(l) == 0 {
@@ -70,13 +70,13 @@ func (s *Store) Registry() (name [16]byte, ok bool) {
 	return l[0].Name, true
 }
 
-// TimelineProposal returns a proposal to begin a new timeline, which shares the journal entries before position
-// and the Raft entries up to index with the present one. It needs cluster version 2.
+// TimelineProposal returns a proposal to begin a new timeline. The new timeline shares the log entries before position, and the
+// Raft entries up to index, with the current one. It needs cluster version 2.
 func TimelineProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
 }
 
-// applyTimeline applies the command of an TimelineProposal.
+// applyTimeline applies the command of a TimelineProposal.
 func (a *applier) applyTimeline(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery has %d bytes: expected 16",
@@ -96,9 +96,8 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 	return a.beginTimeline(position, index)
 }
 
-// beginTimeline adds a timeline. Its epoch is at least the current time in milliseconds, rather than a simple
-// count. So two registries that were restored from the same backup get different numbers, as does a registry that was
-// founded again.
+// beginTimeline adds a timeline. Its number is at least the current time in milliseconds, rather than a simple count. So two
+// registries that were restored from the same backup get different numbers, as does a registry that was bootstrapped again.
 func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Timeline{

@@ -19,7 +19,7 @@ type validatedOp struct {
 // checkTimes are the two times that validation uses.
 type checkTimes struct {
 	now   registry.Millis // the time of the Raft entry: the leader's clock, adjusted so that it never goes backwards
-	clock registry.Millis // the leader's clock as it was; the time of signing (iat) is compared with it
+	clock registry.Millis // the leader's unadjusted clock; signing times (iat) are compared with it
 }
 
 // validateOperation runs the checks of registry/DESIGN.md in order, beginning with the check that the record resides here.
@@ -100,8 +100,8 @@ func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 
 // knownOperation detects a duplicate: it returns the original result if op was accepted before, and nil otherwise.
 //
-// For an erased record, only the erase operation itself is recognised. A client that missed the answer to its erasure
-// can therefore retry it.
+// For an erased record, only the erase operation itself is recognised. A client that missed the response to its erasure can
+// therefore retry it.
 func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, error) {
 	if rec == nil {
 		return nil, nil

@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file verifies stored histories with the client's verifier. Followers and restores trust the signatures that the leader
-// has checked, so nothing else on a node finds a bad one. It is no part of VerifyContent, whose findings mean a damaged disk.
+// This file verifies stored histories with the same verifier that clients use. Followers and restores trust the signatures that
+// the leader has checked, so nothing else on a node would find a bad signature. The check is separate from VerifyContent, whose
+// errors indicate a damaged disk.
 
 const (
 	recordsPerRead = 128
@@ -28,10 +29,11 @@ const (
 // errUnchecked means that this node cannot tell whether a record verifies.
 var errUnchecked = errors.New("the record cannot be checked")
 
-// VerifyHistories verifies the records that follow after, or all records if after is empty. It calls proceed after each record,
-// while it holds no snapshot. If proceed returns false, the result's Next says where to continue.
+// VerifyHistories verifies the signed histories of the records whose IDs sort after the given one, or of all records if after is
+// empty. It calls proceed after each record, while it holds no snapshot. If proceed returns false, it stops, and the result's
+// Next says where to continue.
 //
-// The error's kind is Invalid for a malformed after, and Unavailable once ctx is done. No message names a record.
+// The error's kind is Invalid for a malformed after, and Unavailable once ctx is done. No error message contains a record's ID.
 func (l Log) VerifyHistories(ctx context.Context, after registry.ID, proceed func() bool) (wire.HistoryCheck, error) {
 	var result wire.HistoryCheck
 	if _, err := registry.ParseID(string(after)); after != "" && err != nil {
@@ -51,17 +53,17 @@ func (l Log) VerifyHistories(ctx context.Context, after registry.ID, proceed fun
 	return result, nil
 }
 
-// historyChecker is a client of this node's log.
+// historyChecker verifies this node's proofs as a client would.
 type historyChecker struct {
 	log    Log
 	result wire.HistoryCheck
 
-	published *Publication // for which trust was made
+	published *Publication // the checkpoint from which trust was built
 	trust     *proof.Trust
 	known     map[merkle.Key]*proof.Subject // the policy and the providers; nil for a provider that does not verify
 
 	sealed   proof.Sealed
-	verifier *proof.Verifier // of sealed
+	verifier *proof.Verifier // the verifier for the checkpoint in sealed
 }
 
 func (c *historyChecker) verifyFrom(ctx context.Context, after registry.ID, proceed func() bool) error {
@@ -94,7 +96,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 	snap := s.snapshot()
 	defer snap.close()
 
-	last, _ := refOf(after) // zero at the start
+	last, _ := refOf(after) // the zero ref if after is empty
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: append(last.key(), 0), UpperBound: prefixEnd([]byte{spaceRecord})})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the records: %w", err)
@@ -105,15 +107,15 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 	for ok := it.First(); ok && len(records) < recordsPerRead; ok = it.Next() {
 		rec, err := decodeRecord(ref(it.Key()[1:]), slices.Clone(it.Value()))
 		if err != nil {
-			return nil, errors.New("a record's row is damaged: run the check on another node") // err has the identifier
+			return nil, errors.New("a record's row is damaged: run the check on another node") // err contains the record's ID
 		}
 		records = append(records, rec)
 	}
 	return records, pebbledisk.PlainError(it.Error())
 }
 
-// loadTrust trusts the key of the published checkpoint, without a quorum, and verifies the policy's history. The root zone adds
-// the keys of other countries and of successors.
+// loadTrust builds c.trust from the published checkpoint's key, without a witness quorum, and verifies the policy's history. It
+// adds the root zone's keys for other countries and for successor operators.
 func (c *historyChecker) loadTrust(ctx context.Context) error {
 	c.published = c.log.Published()
 	if c.published == nil {
@@ -135,7 +137,7 @@ func (c *historyChecker) loadTrust(ctx context.Context) error {
 		return err
 	}
 	answer, err := proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
-	if errors.Is(err, proof.ErrNotAdmitted) { // the node warns of that, and it is no fault of a record
+	if errors.Is(err, proof.ErrNotAdmitted) { // the node warns of this separately, and no record is at fault
 		c.trust = c.trust.InZone(nil)
 		answer, err = proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
 	}
@@ -152,7 +154,8 @@ func (c *historyChecker) policyKey() merkle.Key {
 	return merkle.PolicyKey(string(c.log.s.Policy().Country))
 }
 
-// hasSignedChanges reports whether anything signed is stored beside the create. A bad create harms no existing record.
+// hasSignedChanges reports whether the record has any signed object besides its create operation. A create alone needs no check,
+// because a bad one harms no existing record.
 func (rec *record) hasSignedChanges() bool {
 	switch {
 	case rec.Op == nil: // erased, or purged after a move
@@ -165,7 +168,7 @@ func (rec *record) hasSignedChanges() bool {
 	return slices.ContainsFunc(rec.Strands, func(s strandRow) bool { return s.Accepted != nil })
 }
 
-// count verifies a record if it has changes, and adds it to the result. An error ends the whole check.
+// count verifies a record if it has signed changes, and tallies the outcome in c.result. An error ends the whole check.
 func (c *historyChecker) count(ctx context.Context, rec *record) error {
 	if !rec.hasSignedChanges() {
 		return nil
@@ -193,7 +196,7 @@ func (c *historyChecker) count(ctx context.Context, rec *record) error {
 
 // verifyRecord verifies a record's history, and the last statement about each of its strands, private ones included.
 func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
-	// The providers come first. The verifier would take a bundle that is older than their proofs for a rollback.
+	// Load the providers first. The verifier would mistake a bundle that is older than their proofs for a rollback.
 	var strands []registry.Disclosure
 	for i := range rec.Strands {
 		d := rec.Strands[i].disclosure()
@@ -213,8 +216,8 @@ func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
 	return nil
 }
 
-// loadProvider remembers a provider's history, which has the keys of its statements. A provider that does not verify is counted
-// when the scan reaches it.
+// loadProvider verifies and caches a provider's history, which holds the keys that signed its statements. It ignores a failure,
+// which is reported when the scan reaches the provider's own record.
 func (c *historyChecker) loadProvider(ctx context.Context, id registry.ID) {
 	key := merkle.RecordKey(string(id))
 	if _, tried := c.known[key]; tried {
@@ -230,7 +233,7 @@ func (c *historyChecker) loadProvider(ctx context.Context, id registry.ID) {
 func (c *historyChecker) verify(ctx context.Context, id registry.ID, strands []registry.Disclosure) (*proof.Answer, error) {
 	b, err := c.wholeBundle(ctx, id, proof.Query{PolicyFrom: c.known[c.policyKey()].From(), Disclosures: strands})
 	switch {
-	case err != nil && registry.KindOf(err) != registry.Internal: // such as for a passport that has only just arrived
+	case err != nil && registry.KindOf(err) != registry.Internal: // for example, for a passport that has only just arrived
 		return nil, errUnchecked
 	case err != nil:
 		return nil, err

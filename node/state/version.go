@@ -17,19 +17,19 @@ const (
 	firstClusterVersion = 1
 	MaxClusterVersion   = 8 // the newest cluster version that this release knows
 
-	// VersionWithLog adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
-	// record the root of the Merkle map. Checkpoints, the signed roots of the log, are published.
+	// VersionWithLog is the cluster version that adds the Merkle tree over the log, and publishes checkpoints, the tree's signed
+	// roots. It also adds log entries for policies and for seals, which record the root of the Merkle map.
 	VersionWithLog = 4
 
-	// versionWithZone adds journal entries for the versions of the root zone, the signed list of all registries.
+	// versionWithZone adds log entries for the versions of the root zone, the signed list of all registries.
 	versionWithZone = 5
 
 	// versionWithFederation adds statements of foreign providers, moves between countries, and the change of operator.
 	versionWithFederation = 6
 
-	// versionWithGrants adds two things to an organisation's record: a bound (max) on each declared use of data, and
-	// localhost addresses in test countries. It also changes two rules. Undone operations no longer count against
-	// quotas. A passport that moves here brings along a provider's statement even if the signing key has been retired.
+	// versionWithGrants adds two things to an organisation's record: a bound (max) on each declared use of data, and localhost
+	// addresses in test countries. It also changes two rules: undone operations do not count against quotas, and a provider's
+	// statement is imported with an arriving passport even if the signing key has been retired.
 	versionWithGrants = 7
 
 	// versionWithSignatures makes every node reject a committed command whose signature does not verify.
@@ -39,7 +39,7 @@ const (
 // CommandType says what a command does.
 type CommandType uint8
 
-// The types of command. The table commands says how each is handled.
+// The command types. The variable commands defines how each is handled.
 const (
 	OperationCommand      CommandType = 1 // Bytes: the SD-JWT
 	StatusCommand         CommandType = 2 // Bytes: the compact JWS
@@ -48,8 +48,8 @@ const (
 	ClusterVersionCommand CommandType = 5 // Bytes: the cluster version, 4 bytes big-endian
 	TickCommand           CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
-	TimelineCommand   CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
-	SealCommand       CommandType = 8  // Bytes: none; seals all journal entries before it
+	TimelineCommand   CommandType = 7  // begins a timeline; Bytes: log position and Raft index of the fork, 8 bytes each
+	SealCommand       CommandType = 8  // Bytes: none; adds all earlier log entries to the Merkle trees
 	CheckpointCommand CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand       CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a view. The
-// owner changes her record by signed operations, and each operation makes a new version. A lookup can ask for any version.
+// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a view. The owner
+// changes a record by signed operations, and each operation makes a new version. A lookup can ask for any version.
 
 // Record returns the current version of a record. It reads one row, and one more for each provider that is not cached.
 // If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of date. The error's
@@ -52,8 +52,8 @@ func (s *Store) view(rec *record, stamp view.Stamp) (*view.Record, error) {
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
-	// Arrived is set only in the registry that has received the passport. There the move is over, and To stays empty. It also
-	// stays empty if the passport has never moved, because LastMove is then zero.
+	// Set v.To only for a move that has not arrived in this registry. For a passport that has never moved, LastMove is zero, so
+	// v.To stays empty.
 	if move := l.LastMove(); move.Arrived == 0 {
 		v.To = move.To
 	}
@@ -93,8 +93,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
-	// Only an active organisation has accredited uses, and only among the uses that its current version declares. If row is
-	// that version and declares none, the reads below can be skipped. An older row says nothing about the current uses.
+	// Only an active organisation has accredited uses, and only among the uses that its current version declares. So skip the
+	// reads below if row is the current version and declares no uses. An older row says nothing about the current uses.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
@@ -115,8 +115,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 	return err
 }
 
-// addPublicStrand calls addStrand if the strand is public. It does no work for a private ("granted") strand, because the
-// time to look up its provider could tell a client which provider it is.
+// addPublicStrand calls addStrand if the strand is public. It does no work for a private strand, because the time taken to look
+// up its provider could reveal that provider to a client.
 func (s *Store) addPublicStrand(v *view.Record, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil
@@ -157,7 +157,7 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*view.Record,
 	})
 }
 
-// RecordAtTime returns the record that was in force at registry time t. What it shows is described at
+// RecordAtTime returns the version of the record that was current at registry time t. The view has the same limits as that of
 // RecordAtVersion. The error's kind is NotFound if there is no such record, or if t is before its creation.
 func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
@@ -178,7 +178,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, e
 	})
 }
 
-// viewOfVersion returns the view of a record after the operation whose seq find returns.
+// viewOfVersion returns the view of a record as of one operation. find returns that operation's seq.
 func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*view.Record, error) {
 	ref, ok := refOf(id)
 	if !ok {
@@ -260,8 +260,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.Stamp) (
 	return v, nil
 }
 
-// carrierOf returns the operation that contains the record as it was after row. That is usually row itself. A
-// deactivation contains no record, but the operation before it does, because only an active record can be deactivated.
+// carrierOf returns the operation that holds the record's content as of the operation row. That is usually row itself. A
+// deactivation holds no record, but the operation before it does, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil

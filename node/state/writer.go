@@ -25,7 +25,7 @@ const maxOverlay = 8 << 20
 type writer struct {
 	db     *bloomReader                    // for point reads
 	scan   pebble.Reader                   // for range scans
-	rows   map[byte]map[string]*overlayRow // the overlay; by a key's first byte (its space), so that scans are short
+	rows   map[byte]map[string]*overlayRow // the overlay, grouped by a key's first byte (its space) so that scans are short
 	size   int                             // approximate size of the overlay in bytes
 	limit  int                             // size that triggers a commit; maxOverlay except in tests
 	sweeps int                             // rows of scheduled work per Raft entry; maxSweep except in tests
@@ -36,18 +36,18 @@ type writer struct {
 	scratch  []byte          // buffer for rowHash
 	firstDue registry.Millis // no scheduled task has an earlier time; noneDue if there is no task
 
-	// What has happened since the last commit. The journal is the change feed. A seal is a periodic journal entry that
-	// updates two Merkle trees, the log and the map. A checkpoint is the log's signed root.
+	// These fields record the changes since the last commit. A seal is a periodic log entry that updates the two Merkle trees. A
+	// checkpoint is the log's signed root.
 	changed   []ref         // records whose version counters the commit must increment
-	records   []recordWrite // for the counts of records
+	records   []recordWrite // writes to record rows, for updating the record counts
 	policies  bool          // the policy has changed
-	grown     bool          // the journal has new entries other than seals
-	sealed    bool          // the journal has a new seal
+	grown     bool          // the log has new entries other than seals
+	sealed    bool          // the log has a new seal
 	published bool          // there is a new checkpoint
-	trees     *pebble.Batch // a seal's changes to the log and the map; nil if there was no seal
+	trees     *pebble.Batch // a seal's changes to the Merkle trees; nil if there was no seal
 }
 
-// noneDue is later than every registry time.
+// noneDue is the value of firstDue when no task is scheduled. It is later than every registry time.
 const noneDue = maxTime * 2
 
 // overlayRow is a row that was read or written since the last commit. value is nil if there is no such row.
@@ -87,7 +87,6 @@ func (w *writer) cacheRow(key []byte, o *overlayRow) {
 	w.size += len(key) + len(o.value) + overhead
 }
 
-// view implements reader.
 func (w *writer) view(key []byte, f func([]byte) error) (bool, error) {
 	o, err := w.row(key)
 	if err != nil || o.value == nil {
@@ -242,7 +241,7 @@ func (w *writer) commit(db *pebble.DB) error {
 		for _, key := range slices.Sorted(maps.Keys(space)) { // Pebble inserts sorted keys faster
 			var err error
 			switch o := space[key]; {
-			case !o.dirty: // only read
+			case !o.dirty: // the row was only read
 			case o.value == nil:
 				err = batch.Delete([]byte(key), nil)
 			default:
@@ -273,7 +272,7 @@ func (w *writer) reset() {
 	w.sealed = false
 	w.published = false
 	if w.trees != nil {
-		_ = w.trees.Close() // it is in memory only
+		_ = w.trees.Close() // the batch is only in memory, so an error loses nothing
 		w.trees = nil
 	}
 }

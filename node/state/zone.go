@@ -9,15 +9,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file records which versions of the root zone the registry has followed. The root zone is the signed list of all
-// countries' registries. Each version becomes an entry of the journal (the change feed) and so a leaf of the public
-// Merkle log, where clients can verify it. Here, to log a version means to append that entry.
+// This file records which versions of the root zone the registry has followed. The root zone is the signed list of all countries'
+// registries. Each version becomes an entry of the registry's public log, where clients can verify it. Here, to log a version
+// means to append that entry.
 
 // zoneRow is one logged version of the root zone.
 type zoneRow struct {
 	_        struct{} `cbor:",toarray"`
-	Text     string   // registry.ZoneVersion
-	Position uint64   // of its journal entry
+	Text     string   // the text of a registry.ZoneVersion
+	Position uint64   // position of its log entry
 	Before   [32]byte // hash chain of the zone's entries before this one
 	After    [32]byte // hash chain including this entry
 }
@@ -37,7 +37,8 @@ func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	return Proposal{Command{Type: ZoneCommand, Bytes: []byte(z.Text())}}, err
 }
 
-// validateZone checks that z is above the last logged version. It returns the number of logged versions, and the last.
+// validateZone checks that z is newer than the last logged version of the root zone. It returns the number of logged versions,
+// and the last one's row.
 func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count uint64, last zoneRow, err error) {
 	if policy == nil { // the log must begin with a policy
 		return 0, last, registry.Errorf(registry.Conflict, "the registry has no policy yet")
@@ -103,8 +104,8 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	return Result{Seq: count, Position: position}, a.w.setRow(keyZones, new(count+1))
 }
 
-// zone adds a version of the root zone to the proof that p builds: the newest one that the published log covers. count
-// is the number of versions that it covers.
+// zone adds the newest published version of the root zone to the bundle. count is the number of zone versions in the published
+// log.
 func (p *prover) zone(count uint64) error {
 	row, err := loadZone(p, count-1)
 	if err != nil {
