@@ -17,18 +17,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// generator generates the requests of TestRandomRequests. It has a registry with records in every state, and knows
-// their identifiers, so that many requests succeed.
+// generator generates the requests of TestRandomRequests. It uses the identifiers of a registry that holds records in every
+// state, so that many requests succeed.
 type generator struct {
 	f        *fixture
 	contract *contract
 	parties  []*party
 	holder   *party
 	provider *party
-	strand   registry.Digest  // of holder at provider
-	known    map[string][]any // by the name of the schema or parameter that the values fit
+	strand   registry.Digest  // the holder's strand at the provider
+	known    map[string][]any // valid values, by schema or parameter name
 	accepts  []string
-	tags     *jsonschema.Schema // of If-None-Match
+	tags     *jsonschema.Schema // the schema of If-None-Match
 }
 
 // noWaitCluster is a cluster that refuses to wait for an index.
@@ -84,7 +84,7 @@ func newGenerator(t *testing.T, c *contract) *generator {
 	return g
 }
 
-// collectKnownValues collects the values from which requests are made.
+// collectKnownValues fills g.known and g.accepts with the values that random requests use.
 func (g *generator) collectKnownValues() {
 	index := g.f.get(wire.PathRecords + string(g.provider.id)).Header.Get("Dcann-Index")
 	second := time.Now().UTC().Format(wire.SecondsLayout)
@@ -131,8 +131,8 @@ func (g *generator) collectKnownValues() {
 	}
 }
 
-// signed returns a random signed text. It may be good, have a payload made from the schema, or contain an
-// error.
+// signed returns a random JWS of the type that s describes. Its payload may be valid, generated from the schema, or mutated, and
+// the JWS may be truncated.
 func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	s = s.Then.Ref
 	header := s.ContentSchema.PrefixItems[0]

@@ -19,9 +19,9 @@ import (
 
 var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 
-// TestRandomRequests makes requests from openapi.yaml, valid ones and invalid ones, and compares the
-// answers with the file. The server must refuse what the file forbids. It must not refuse the form of what
-// the file allows. If no request for an operation has succeeded by then, the test makes more of them.
+// TestRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against that file. The
+// server must reject every request that the file forbids, and must not reject an allowed request as malformed. The test continues
+// until each operation has succeeded once.
 func TestRandomRequests(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 500) })
@@ -66,7 +66,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 // TestApprovalRoute cover them.
 var compoundOperations = []string{"submitApproval", "submitArrival", "submitDeparture", "postRecordBundle"}
 
-// serve answers r in this goroutine, which is cheaper than over a connection.
+// serve calls the handler directly, which is cheaper than sending r over a connection.
 func (g *generator) serve(r *request) answer {
 	req := httptest.NewRequestWithContext(g.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
 	req.Header = r.header
@@ -79,7 +79,7 @@ func (g *generator) serve(r *request) answer {
 	return answer{res, recorder.Body.Bytes()}
 }
 
-// request is a request that was made from the file, with or without faults.
+// request is a valid or invalid request generated from openapi.yaml.
 type request struct {
 	op     *operation
 	method string
@@ -105,13 +105,13 @@ func (r *request) target() string {
 	return path
 }
 
-// checkStatus checks that the server refused the request if the file forbids it, and only then.
+// checkStatus checks that the server rejected the request if and only if openapi.yaml forbids it.
 func (r *request) checkStatus(c *contract, status int) error {
 	if r.method != r.op.method && (r.method != http.MethodHead || r.op.method != http.MethodGet) {
-		return nil // check tests this case
+		return nil // contract.check covers wrong methods
 	}
 	if _, refuses := r.op.responses[http.StatusBadRequest]; !refuses {
-		return nil // this operation ignores what it does not know
+		return nil // this operation ignores unknown input
 	}
 
 	violation := r.violation(c)
@@ -126,9 +126,9 @@ func (r *request) checkStatus(c *contract, status int) error {
 	return nil
 }
 
-// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such
-// rules for signed objects, for the length of a DID URL and its parts after the DID, for relative references, and for the
-// parameter after of a next page or a batch.
+// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such rules for
+// signed objects, for the length of a DID URL and its parts after the DID, for relative references, and for the "after" cursor of
+// a page or a batch.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
 		slices.Contains(compoundOperations, r.op.id)
@@ -139,7 +139,7 @@ func (r *request) mayBreakUnstatedRule() bool {
 	return signed || pageEnd || relative || longURL || strings.ContainsAny(r.path, "/?#")
 }
 
-// violation returns what the file forbids in the request, or nil.
+// violation returns an error if the request violates openapi.yaml.
 func (r *request) violation(c *contract) error {
 	options := make(map[string]any)
 	for _, q := range r.query {
@@ -159,7 +159,7 @@ func (r *request) violation(c *contract) error {
 			value = r.header.Get(p.name)
 			given = r.header.Get(p.name) != ""
 		}
-		if given && p.name != "log" { // target fills that in
+		if given && p.name != "log" { // target always supplies a valid log
 			if err := p.schema.Validate(textValue(value, p.schema)); err != nil {
 				return err
 			}
@@ -177,8 +177,8 @@ func (r *request) violation(c *contract) error {
 	return nil
 }
 
-// bodyViolation returns what the file forbids in the body, or nil. options are the options in the query, which
-// the body must not repeat.
+// bodyViolation returns an error if the request body violates openapi.yaml. options holds the query's options, which the body
+// must not repeat.
 func (r *request) bodyViolation(options map[string]any) error {
 	if r.op.bodyOptional && len(r.body) == 0 {
 		return nil
@@ -193,7 +193,7 @@ func (r *request) bodyViolation(options map[string]any) error {
 		return fmt.Errorf("content-type %q", mediaType)
 	}
 	if mediaType == wire.TypeNDJSON {
-		return nil // each line has its own answer
+		return nil // an invalid line fails alone, not the whole request
 	}
 
 	list, err := instances(mediaType, r.body)
@@ -209,8 +209,8 @@ func (r *request) bodyViolation(options map[string]any) error {
 	return err
 }
 
-// request returns a random request for a random operation. One in four has something in addition that does
-// not belong there.
+// request returns a random request for a random operation. One request in four also gets a random method or content type, or
+// extra query parameters.
 func (g *generator) request(rng *rand.Rand) *request {
 	op := pick(rng, g.contract.operations)
 	r := &request{op: op, method: op.method, header: make(http.Header)}

@@ -15,13 +15,13 @@ import (
 
 // This file generates random parameters and bodies from JSON schemas, for TestRandomRequests.
 
-// wrongTexts are values for parameters of every type. Some of them are right for some types.
+// wrongTexts are mostly invalid values to try for any parameter. A few are valid for some types.
 var wrongTexts = []string{
 	"", "null", "x", "0", "-1", "+1", "01", "1.0", "1e3", " 1", "9223372036854775808", strings.Repeat("9", 3000),
 	"true", "TRUE", "start", "[]", "{}", "é", "\x00", "%", "..", "a&b=c", "did:web:example.com", "did:dcann:de:x",
 }
 
-// text returns a random text for a parameter.
+// text returns a random value for a parameter with the schema s, as a string.
 func (g *generator) text(rng *rand.Rand, s *jsonschema.Schema) string {
 	if oneIn(rng, 8) {
 		return pick(rng, wrongTexts)
@@ -91,7 +91,7 @@ func (g *generator) mutate(rng *rand.Rand, v any) any {
 	return pick(rng, []any{nil, true, 0, -1, 1.5, "", "x", "\u202e", []any{}, map[string]any{}})
 }
 
-// value returns a random value that fits a schema. Usually the registry knows it.
+// value returns a random value that matches the schema s. It usually picks one of g.known, if there is one.
 func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 	// Follow the references, and prefer a known value for any schema name on the way.
 	for {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Neither a cached answer nor one on its way may share its memory with another request.
+// Neither a cached response nor one that is being sent may share its buffer with another request.
 func TestLookupsDoNotOverwriteEachOther(t *testing.T) {
 	t.Parallel()
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {
@@ -38,7 +38,7 @@ func TestLookupsDoNotOverwriteEachOther(t *testing.T) {
 	}
 }
 
-// shortAndLongAnswers returns bodies by their paths. Some do not fit into the 4 KiB of a reused buffer.
+// shortAndLongAnswers returns the expected response bodies by path. Some exceed the 4 KiB of a reused buffer.
 func shortAndLongAnswers(f *fixture) map[string][]byte {
 	var endpoints []string
 	for i := range 4 {

@@ -74,7 +74,7 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = peerrpc.Planned(registry.Errorf(registry.Unavailable, "the leader stops")) // no warning
+		cl.bounded = peerrpc.Planned(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// decodeProblem decodes a problem document. At the route of DID Resolution, and only there, it must have an error in its metadata.
+// decodeProblem decodes a problem document. It checks that the document also has the members of a resolution or dereferencing
+// result if and only if it came from the DID Resolution route.
 func (a answer) decodeProblem(t testing.TB) wire.Problem {
 	t.Helper()
 	var body struct {
@@ -37,7 +38,8 @@ const (
 	failedDereferencing = `"dereferencingMetadata":{"error":%s},"contentStream":null,"contentMetadata":{}}`
 )
 
-// wantResult requires that a problem of this kind ends with the members of one result, whose error repeats the problem.
+// wantResult checks that the response is a problem document of the given kind, followed by members, which is failedResolution or
+// failedDereferencing. The error in those members must repeat the problem's title and detail.
 func (a answer) wantResult(t testing.TB, kind registry.Kind, members string) {
 	t.Helper()
 	p := a.problem(t, kind)
@@ -80,7 +82,7 @@ func TestRefusedResolutionHasErrorInItsMetadata(t *testing.T) {
 		foreign := string(registry.NewID("de", registry.OpIDOf([32]byte{1})))
 		path := wire.PathIdentifiers + foreign
 
-		// The options in a body count too.
+		// Options in a POST body also decide between a resolution result and a dereferencing result.
 		from := []string{"X-Forwarded-For", "192.0.2.1"}
 		f.get(path, from...).wantResult(t, registry.Misdirected, failedResolution)
 		f.post(path, wire.TypeJSON, []byte(`{"service":"a"}`), from...).wantResult(t, registry.Misdirected, failedDereferencing)
@@ -95,7 +97,7 @@ func TestRefusedResolutionHasErrorInItsMetadata(t *testing.T) {
 			t.Errorf("options of another media type: got %s, want INVALID_OPTIONS", a.body)
 		}
 
-		// A client still reads the problem, and not the metadata.
+		// The client still takes its error from the problem document, not from the metadata.
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		if _, err := c.ResolveDID(t.Context(), foreign); registry.KindOf(err) != registry.Misdirected {
 			t.Errorf("ResolveDID: got %v, want Misdirected", err)

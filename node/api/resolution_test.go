@@ -12,7 +12,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// decodeResolution decodes a resolution result.
 func decodeResolution(t testing.TB, a answer) wire.Resolution {
 	t.Helper()
 	var r wire.Resolution
@@ -115,7 +114,7 @@ func TestRepresentations(t *testing.T) {
 			"application/json, " + wire.TypeDID:               {wire.TypeDID, "did/v1.1"},
 			"text/html;q=0.9, " + wire.TypeDIDJSON + ";q=0.2": {wire.TypeDIDJSON, ""},
 		} {
-			for range 2 { // the first answer is rendered, the next may come from the cache
+			for range 2 { // the second response may come from the cache
 				a := f.get(path, "Accept", accept).want(t, http.StatusOK)
 				if got := a.Header.Get("Content-Type"); got != want.contentType || a.Header.Get("Vary") != "Accept" || a.Header.Get("Etag") == "" {
 					t.Errorf("Accept %q: got Content-Type %s with %v, want %s with Vary and an ETag", accept, got, a.Header, want.contentType)
@@ -228,7 +227,7 @@ func TestResolutionErrors(t *testing.T) {
 		}
 		expectResolutionError(t, f.get("/1.0/identifiers"), wire.InvalidDID)
 
-		// Another country answers for foreign identifiers.
+		// A foreign identifier is rejected as misdirected, and the problem names its country.
 		p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected)
 		if p.Country != "de" {
 			t.Errorf("foreign DID: got %+v, want the country de", p)
@@ -268,8 +267,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 	})
 }
 
-// TestErasedIsGone checks that no version of an erased record is left, whether it is requested by name or by
-// time.
+// TestErasedIsGone checks that no version of an erased record resolves, either by versionId or by versionTime.
 func TestErasedIsGone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -328,7 +326,7 @@ func TestVersions(t *testing.T) {
 			t.Errorf("version at creation: got %+v, want the first one or the head", m)
 		}
 
-		// An undone version can still be read by its name, and is marked as undone.
+		// An undone version still resolves by its versionId, and is marked as undone.
 		beforeWeak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
 		holder.update(nil) // signed by the weaker key
@@ -351,7 +349,7 @@ func TestVersions(t *testing.T) {
 	})
 }
 
-// TestServicesOfAnEarlierVersion checks that an earlier version shows the services that can be used now.
+// An earlier version of a document lists a strand's endpoint only while the provider currently accepts the strand.
 func TestServicesOfAnEarlierVersion(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -492,8 +490,7 @@ func TestDereference(t *testing.T) {
 	})
 }
 
-// TestNegotiateFragments checks that a fragment is never answered with a resolution result. The type that the
-// header prefers next is used instead.
+// A DID URL with a fragment never yields a resolution result. The server uses the Accept header's next preference instead.
 func TestNegotiateFragments(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 func followingTwoCountries(t *testing.T) *twoCountries {
 	const backoff = false
 	b := startTwoCountries(t, noMissLimit, backoff, country, "xb")
-	time.Sleep(3 * time.Second) // the first polls
+	time.Sleep(3 * time.Second) // let the resolver poll each country
 	return b
 }
 
@@ -40,7 +40,7 @@ func TestResolverListsTheTokenThatABatchLineWatches(t *testing.T) {
 		}
 
 		var line wire.ResolveLine
-		for _, query := range []string{"", "", "", "?after=" + first.Cursor} { // the first ones fill the cache of responses
+		for _, query := range []string{"", "", "", "?after=" + first.Cursor} { // the first three fill the response cache
 			if err := wire.Decode(b.askResolver(t, wire.PathResolve+query, alice.id).body, &line); err != nil {
 				t.Fatal(err)
 			}

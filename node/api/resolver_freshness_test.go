@@ -47,7 +47,7 @@ func expectText(t *testing.T, a answer, text string, want bool) {
 	}
 }
 
-// Each write comes right after a checkpoint, so the next one is a second away.
+// Each write directly follows a checkpoint, so the lookup must wait a second for the next checkpoint.
 func TestLinearizableLookupAtResolverHasEachAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -123,7 +123,8 @@ func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 			})
 		}
 
-		// These must neither queue behind the waiting fetches, nor meet an open breaker once those have failed.
+		// These lookups must not queue behind the waiting fetches, and must not hit an open circuit breaker after those fetches
+		// fail.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()
@@ -214,7 +215,7 @@ func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 		expectText(t, b.lookUp(wire.RecordPath(alice.id)), `"stale":true`, true)
 		b.lookUp(did+"?service="+d.Strand.ID+"&relativeRef=x").want(t, http.StatusSeeOther)
 
-		// The outage of a provider's country takes only the endpoint from a passport abroad.
+		// While the provider's country is down, a passport that moved abroad still serves its keys. Only the endpoint is omitted.
 		set := b.lookUp(wire.RecordPath(emigrant.id) + "/jwks")
 		expectText(t, set, "grant-1", true)
 		if marks := set.Header.Get(wire.HeaderStale) + set.Header.Get(wire.HeaderIncomplete); marks != "" {
@@ -222,7 +223,7 @@ func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 		}
 		expectText(t, b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeDID), "https://a.example/", false)
 
-		// A resolution result keeps it, as the record does: the passport's keys are fresh.
+		// A resolution result keeps the stale endpoint, as the record does, because the passport's keys are fresh.
 		result := b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeResolution)
 		expectText(t, result, "https://a.example/", true)
 		expectText(t, result, `"stale":true`, true)

@@ -34,10 +34,10 @@ type twoCountries struct {
 	trust                  atomic.Pointer[proof.Trust]
 	failure                atomic.Value                     // resolver.Kind: how lookups of the home country fail
 	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
-	homeSuspended          atomic.Bool                      // lets the resolver search the other countries
-	firstSearched          atomic.Pointer[registry.Country] // the first other country that was looked up after that
-	delay                  atomic.Int64                     // of each lookup, in nanoseconds
-	paused                 atomic.Bool                      // neither country can publish a checkpoint
+	homeSuspended          atomic.Bool                      // if set, the resolver searches the other countries
+	firstSearched          atomic.Pointer[registry.Country] // the first country searched while homeSuspended is set
+	delay                  atomic.Int64                     // delay of each lookup, in nanoseconds
+	paused                 atomic.Bool                      // if set, neither country can publish a checkpoint
 }
 
 // Registry tells the resolver where a country's nodes are, and injects the chosen failure.
@@ -73,10 +73,10 @@ func (b *twoCountries) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", "xc"}
 }
 
-// Two limits of a resolver that the tests exceed.
+// These mirror two limits of the resolver, so that the tests can exceed them.
 const (
-	missBurstSeconds = 120 // the burst of cache misses, in seconds of their rate
-	countryFetches   = 16  // the lookups of one batch that run at once in one country
+	missBurstSeconds = 120 // the allowed burst of cache misses, as a multiple of MissesPerSecond
+	countryFetches   = 16  // the maximum concurrent lookups per batch and country
 )
 
 // noMissLimit lets a client make any number of lookups that miss the resolver's cache.
@@ -119,8 +119,8 @@ func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registr
 	return b
 }
 
-// askResolver waits until both logs are published, sends a request to the resolver, and checks the response against
-// openapi.yaml. With ids, the request is a POST of this batch.
+// askResolver waits until both logs are published, sends a request to the resolver, and checks the response against openapi.yaml.
+// If ids are given, it POSTs them as a batch.
 func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID) answer {
 	t.Helper()
 	for _, f := range []*fixture{b.home, b.abroad} {
@@ -152,7 +152,7 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 // serverSpecificFields matches the members in which the responses of a node and a resolver may differ.
 var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
 
-// A resolver answers like a node for a passport, a provider, a deactivated record and an unknown one. Only
+// A resolver returns the same response as a node for a passport, a provider, a deactivated record and an unknown ID. Only
 // serverSpecificFields and the body of a 404 may differ.
 func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
@@ -167,7 +167,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 		for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
 			paths := []string{wire.RecordPath(id)}
 
-			// The plain request is repeated so that the cache answers too.
+			// The plain request is repeated so that a cached response is compared too.
 			for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
 				"?versionId=" + string(bob.head),
 				"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
@@ -188,7 +188,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 	})
 }
 
-// A cached response is not served once the resolver knows better.
+// The resolver stops serving a cached response once it learns of a newer record or of a failure in that country.
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -196,7 +196,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
 
-		// warm ends any injected failure, and asks until the passport's response is cached.
+		// warm clears any injected failure, and repeats the lookup until the passport's response is cached.
 		warm := func() {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
@@ -214,7 +214,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			t.Error("the resolver serves the old endpoint after it has seen the provider's new one")
 		}
 
-		// The lookup of the country fails as suspended or stale.
+		// The federation reports the country as suspended or stale.
 		for kind, want := range map[resolver.Kind]registry.Kind{
 			resolver.Suspended: registry.Suspended,
 			resolver.Stale:     registry.Stale,
@@ -224,7 +224,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			b.askResolver(t, path).problem(t, want)
 		}
 
-		// While the country is unreachable, the old answer is served and marked as stale. The fixture allows an hour.
+		// While the country is unreachable, the cached response is served and marked as stale. The fixture's MaxStale is an hour.
 		warm()
 		b.failure.Store(resolver.Unreachable)
 		b.ahead.Store(int64(30 * time.Minute))
@@ -237,7 +237,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 
 		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
 
-		// After an answer that does not verify, the stale one is no longer served either.
+		// After a response fails verification, the resolver does not serve the stale copy either.
 		b.failure.Store(resolver.Unverifiable)
 		b.askResolver(t, path).problem(t, registry.Unverifiable)
 		b.failure.Store(resolver.Unreachable)
@@ -291,7 +291,7 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	})
 }
 
-// A resolver's ETag survives a newer proof of the same record. It changes if the answer becomes stale, or if the
+// A resolver's ETag stays the same when only the record's proof is newer. It changes if the response becomes stale, or if the
 // provider's endpoint changes.
 func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
@@ -317,7 +317,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 
 			b.failure.Store(resolver.Unreachable)
 			b.ahead.Store(int64(2 * time.Minute))
-			conditionalGet(path).want(t, http.StatusOK) // it is stale now
+			conditionalGet(path).want(t, http.StatusOK) // the response is stale, so its ETag differs
 			b.failure.Store(resolver.Kind(""))
 			b.ahead.Store(0)
 			vault.update(func(r *registry.Record) { r.Endpoints[0].URL += fmt.Sprint(i, "/") })
@@ -375,7 +375,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	})
 }
 
-// The create and proof.MaxEntries updates are one entry more than a page holds. The client joins the two pages.
+// The create operation and proof.MaxEntries updates overflow a page by one entry. The client must join the two pages.
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -405,7 +405,7 @@ func TestResolverServesMultiPageBundle(t *testing.T) {
 	})
 }
 
-// move takes a passport with one strand from home to abroad.
+// move transfers a passport with one strand from the home country to xb.
 func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	record := wire.RecordPath(alice.id)
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
@@ -452,7 +452,8 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	})
 }
 
-// Each line takes longer than the deadline of a single lookup, and all together longer than the client waits for a sign of life.
+// Each lookup takes longer than the resolver's deadline for a single lookup. The whole batch takes longer than the client's idle
+// timeout, so the resolver must send each line as soon as it is ready.
 func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -481,7 +482,7 @@ func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
 	})
 }
 
-// A stranger makes a company ask for one passport again and again.
+// An attacker can make a company look up one passport repeatedly. That must not block the company's other lookups.
 func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -500,7 +501,7 @@ func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
 		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		b.askResolver(t, wire.RecordPath(vault.id)+"?consistency=linearizable").want(t, http.StatusOK)
 
-		// The same holds on the routes that a program adds.
+		// The same limit applies to API.Find, which serves the routes that a program adds.
 		const fresh = true
 		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
 		var err error
@@ -539,7 +540,7 @@ func TestMoveOverHTTP(t *testing.T) {
 			t.Errorf("while the passport is in transit: got %v, want Misdirected", err)
 		}
 
-		// The holder takes the proof of the transfer abroad, and the proof of the arrival back home.
+		// The holder submits the proof of the transfer to the new country, and the proof of the arrival to the old one.
 		pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
 			http.StatusOK).body
 		arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
@@ -554,7 +555,8 @@ func TestMoveOverHTTP(t *testing.T) {
 			t.Errorf("after the move: got %s, want the strand's endpoint", a.body)
 		}
 
-		// A client of the home country follows the passport abroad, where its provider counts as foreign.
+		// A client of the home country follows the passport abroad. There, the strand's endpoint is withheld because its provider
+		// is foreign.
 		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
 			if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
 				l.Record.Strands[0].Withheld != registry.ProviderForeign {
@@ -568,7 +570,7 @@ func TestMoveOverHTTP(t *testing.T) {
 	})
 }
 
-// A company asks a closed provider's gate for the successors of its grants.
+// A company needs these endpoints to query the closed provider's gate for the successors of its grants.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -585,13 +587,14 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	})
 }
 
-// A deactivation without finalAt tells a company to delete data. So only a proof may remove finalAt, and never the resolver's clock.
+// A deactivation without finalAt tells a company to delete data. So the resolver may remove finalAt only on a newer proof, never
+// because its own clock has passed that time.
 func TestResolverKeepsFinalAtOfStaleRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
-		alice.rotation = alice.rotation[1:] // the weaker key signs, so the stronger one can undo that
+		alice.rotation = alice.rotation[1:] // sign with the weaker key, so that the deactivation can be undone
 		alice.deactivate()
 
 		hasFinalAt := func(path string) bool { return bytes.Contains(b.askResolver(t, path).body, []byte(`"finalAt"`)) }

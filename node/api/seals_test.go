@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newManualFixture serves a registry whose state is changed directly by the test. It has a policy.
+// newManualFixture serves a registry that has only a policy. The test applies changes directly to its state.
 func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	t.Helper()
 	st, err := state.Open(t.TempDir(), state.Options{})
@@ -46,13 +46,13 @@ func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	return f, d
 }
 
-// seal appends seals to the journal. A seal commits the log to all entries before it.
+// seal appends the given number of seals to the log. A seal commits to all entries before it.
 func (d manualCluster) seal(t *testing.T, times int) {
 	t.Helper()
 	d.apply(t, slices.Repeat([]state.Proposal{state.SealProposal()}, times)...)
 }
 
-// Every reader of events gets the policies. Only a reader that asks for seals gets those too.
+// The event stream always includes policies. It includes seals only on request.
 func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 			t.Fatalf("with seals: got %q, want a seal after each create", types)
 		}
 
-		// A seal's event carries the root and the time of its journal entry.
+		// A seal's event carries the root and the time of its log entry.
 		entries, err := f.store.Journal(0, len(events))
 		if err != nil {
 			t.Fatal(err)
@@ -116,8 +116,8 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	})
 }
 
-// TestEventStreamSkipsSeals checks that a stream does not read the seals again that it has gone past, and
-// sends heartbeats although new ones come all the time.
+// TestEventStreamSkipsSeals checks that a stream does not reread the seals that it has skipped, and that it keeps sending
+// heartbeats while only seals are written.
 func TestEventStreamSkipsSeals(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		d.create(t)
 		w.event()
 
-		// The page cache shows from which cursor the stream went on.
+		// The page cache shows the cursor from which the stream continued.
 		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}
@@ -154,8 +154,8 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 	})
 }
 
-// TestSealsBeforeACompressedEvent checks that a response is compressed even if it begins with pages of skipped seals.
-// Such empty pages must not send the headers, because it is not yet known whether the body is worth compressing.
+// A response must be compressed even if it begins with pages of skipped seals. Such empty pages must not flush the headers,
+// because the server cannot yet know whether the body is worth compressing.
 func TestSealsBeforeACompressedEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

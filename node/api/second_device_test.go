@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// noPrivateReads is a transport that answers private reads with an error of this kind. The empty kind lets them
-// pass.
+// noPrivateReads is a transport that fails private reads with an error of this kind. If the kind is empty, it forwards them.
 type noPrivateReads registry.Kind
 
 func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -30,15 +29,14 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// A wallet on a second device does not know the passport's granted strands. It needs private reads from the old
-// country (the source) and the new one (the destination), and must warn if strands may be lost. The steps build on
-// each other.
+// A wallet on a second device does not know the passport's private strands. It needs private reads from the old country (the
+// source) and the new one (the destination), and must warn if strands may be lost. The steps build on each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 
-		// Two passports, each with a granted strand, have begun their transfer to xb.
+		// Two passports, each with a private strand, have begun their transfer to xb.
 		var holders [2]*party
 		for i := range holders {
 			holder, _ := b.home.passportWithGrantedStrand()

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestTerms checks that the context file and the page contain every term that a document's context defines.
-// The page must have no other terms.
+// The JSON-LD context file and the terms page must contain every term that a DID document's context defines. The page must have
+// no other terms.
 func TestTerms(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -35,15 +35,15 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 	}
 }
 
-// TestHeavyWorkWaitsForToken checks that work which keeps a processor busy for long waits for other work of its kind,
-// and holds up nothing else.
+// TestHeavyWorkWaitsForToken checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary lookups
+// succeed meanwhile.
 func TestHeavyWorkWaitsForToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
-		forged := p.sign(nil).Bytes() // refused at once when it gets its turn
+		forged := p.sign(nil).Bytes() // rejected as soon as it gets a token
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
 
 		// Each row is a semaphore, a request that needs one of its tokens, and the status once it gets one.
@@ -88,10 +88,10 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 				answered <- res.StatusCode
 			}()
 
-			// A request holds memory as soon as the server has begun to handle it.
+			// The server reserves memory as soon as it starts handling the request.
 			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.Limits.Memory.Used() >= lookup.RequestBytes })
 
-			for range 10 { // long enough to be answered if it did not wait
+			for range 10 { // long enough for the request to finish if it were not blocked
 				f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
 			}
 			select {
@@ -109,8 +109,8 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 	})
 }
 
-// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that it leaves
-// places to other batches.
+// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
+// other batches.
 func TestBatchLimitsLinesInFlight(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
@@ -149,8 +149,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	})
 }
 
-// TestEventStreamSendsHeartbeatsWhileWaitingForToken checks that a stream gets heartbeats while it waits for its
-// turn, and ends when the server closes.
+// TestEventStreamSendsHeartbeatsWhileWaitingForToken also checks that the waiting stream ends when the server closes.
 func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -163,8 +162,8 @@ func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	})
 }
 
-// TestWaitingPagesAreLimitedPerAddress checks that one address can have only a few pages waiting, so that another address
-// finds a place behind them.
+// TestWaitingPagesAreLimitedPerAddress checks that one address can queue at most wire.MaxPagesPerAddress page requests, and that
+// another address can still queue its own.
 func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -197,7 +196,7 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 	})
 }
 
-// TestLongWorkIsThrottled checks that each kind of work that can wait asks the throttle whether it must pause.
+// TestLongWorkIsThrottled checks that organisation pages, events and batch lookups each consult the throttle.
 func TestLongWorkIsThrottled(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An organisation's declared uses count as accredited only if they were in its record at its last accreditation,
-// and only while it keeps the name that it had then.
+// An organisation's declared use is accredited only if it was in the record at the last accreditation, and only while the
+// organisation keeps the name that it had then.
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -37,7 +37,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 			}
 		}
 
-		// A use counts only after the accreditation. expectUses without arguments expects none.
+		// A new use is not accredited until the next accreditation. expectUses without arguments expects none.
 		shop.update(func(r *registry.Record) {
 			r.Roles = append(r.Roles, registry.RoleRecipient)
 			r.Uses = []registry.Purpose{old}
@@ -54,7 +54,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 		shop.accredit(registry.OrgActive)
 		expectUses(added, old)
 
-		// Under another name no use counts, until the old name is back.
+		// After a name change no use is accredited, until the old name is restored.
 		shop.update(func(r *registry.Record) { r.Name = "Bank" })
 		expectUses()
 

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A new operation gets 201. Sent again, it gets 200 with the same result, and is in the history only once.
+// A new operation gets 201. Resubmitting it gets 200 with the same result, and adds no second entry to the history.
 func TestSubmit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -51,8 +51,8 @@ func TestSubmit(t *testing.T) {
 	})
 }
 
-// TestWriteRefusals checks every refusal of registry/FORMAT.md and its status. If two refusals apply, the first one
-// counts.
+// This test triggers every rejection in registry/FORMAT.md and checks its HTTP status. If two rejections apply, the server must
+// report the first.
 func TestWriteRefusals(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -60,8 +60,8 @@ func TestWriteRefusals(t *testing.T) {
 		p, _ := f.passport()
 		stranger := testkit.Key()
 
-		// withWrongSignature returns op with the signature of other content. That content has a seq that op never has, so the
-		// signature never fits by chance.
+		// withWrongSignature returns op with the signature of a different operation. That operation has a seq that op never has,
+		// so the signature cannot match by chance.
 		withWrongSignature := func(op *registry.Operation) []byte {
 			raw := op.Bytes()
 			dot := bytes.LastIndexByte(raw, '.')
@@ -90,7 +90,7 @@ func TestWriteRefusals(t *testing.T) {
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "Content-Encoding", "gzip").want(t, http.StatusUnsupportedMediaType)
 		f.post(wire.PathOperations+"?dry=1", wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Invalid)
 
-		// The record is of another country, unknown or deactivated, or its head is another one.
+		// The record is foreign, unknown or deactivated, or the operation names the wrong head.
 		foreign := "did:dcann:de:" + string(p.id[13:])
 		if pr := send(p.sign(func(c *registry.Content) { c.ID = registry.ID(foreign) }).Bytes()).problem(t, registry.Misdirected); pr.Country != "de" {
 			t.Errorf("foreign identifier: got %+v, want the country de", pr)
@@ -158,7 +158,7 @@ func TestStatements(t *testing.T) {
 		post(make([]byte, wire.MaxStatement+1)).problem(t, registry.TooLarge)
 		f.post(wire.PathStatuses, wire.TypeOperation, nil).want(t, http.StatusUnsupportedMediaType)
 
-		// A valid status takes effect, and may be sent twice.
+		// A valid status takes effect, and resubmitting it is idempotent.
 		good := sign(nil, f.accreditation)
 		var first, again wire.Submitted
 		decode(t, post(good).want(t, http.StatusCreated).body, &first)
@@ -180,7 +180,7 @@ func TestStatements(t *testing.T) {
 			t.Errorf("acceptance: got %+v, want the ID %s", done, holder.id)
 		}
 
-		// An acceptance is refused if a stranger signed it, if it is really a status, or if it is too large.
+		// An acceptance is rejected if an unknown key signed it, if the body is a status statement, or if it is too large.
 		msg, err := registry.AcceptanceContent{
 			Iss:      org.id,
 			Sub:      holder.id,
@@ -198,17 +198,17 @@ func TestStatements(t *testing.T) {
 	})
 }
 
-// faultyCluster is a cluster whose answers the test chooses.
+// faultyCluster wraps a Cluster, so that a test can inject errors and delays.
 type faultyCluster struct {
 	Cluster
-	bounded, read, wait, ready error                 // the results of Bounded, ReadIndex, WaitIndex and Ready
-	cutOff                     atomic.Bool           // Bounded refuses; may change while requests are served
+	bounded, read, wait, ready error                 // the results of CheckBoundedRead, ReadIndex, WaitIndex and Ready
+	cutOff                     atomic.Bool           // makes CheckBoundedRead fail; may change while requests are served
 	fault                      error                 // the error of every write
 	onReadIndex                func()                // called during ReadIndex
-	onWait                     func(context.Context) // gets the context of every call that waits
+	onWait                     func(context.Context) // called with the context of ReadIndex, WaitIndex and Submit
 	staleness                  func() (time.Duration, bool)
 	submit                     func() (state.Result, error)
-	delay                      time.Duration // of Submit, unless its context ends earlier
+	delay                      time.Duration // delays Submit, unless its context ends earlier
 }
 
 func (c *faultyCluster) Bounded() error {
@@ -264,7 +264,8 @@ func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Re
 	return c.Cluster.Submit(ctx, o)
 }
 
-// TestConsistencyLevels checks that each consistency level asks the cluster the right question, and passes a refusal on.
+// Each consistency level must call the matching Cluster method (CheckBoundedRead, ReadIndex or WaitIndex), and pass that method's error to
+// the client.
 func TestConsistencyLevels(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -289,7 +290,7 @@ func TestConsistencyLevels(t *testing.T) {
 		}
 
 		for _, path := range paths {
-			// Only Bounded succeeds, which is enough for the default level.
+			// Only CheckBoundedRead succeeds, which is enough for the default level.
 			cl.bounded = nil
 			cl.read = noLeader
 			cl.wait = context.DeadlineExceeded
@@ -305,7 +306,7 @@ func TestConsistencyLevels(t *testing.T) {
 
 			f.get(withQuery(path, "min_index=1")).want(t, 200)
 
-			// Now only Bounded fails.
+			// Now only CheckBoundedRead fails.
 			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
 			f.get(path).problem(t, registry.Unavailable)
 			f.get(withQuery(path, "consistency=bounded")).problem(t, registry.Unavailable)
@@ -319,7 +320,7 @@ func TestConsistencyLevels(t *testing.T) {
 		f.get(withQuery(paths[0], "min_index=x")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "hello=1")).problem(t, registry.Invalid)
 
-		// The readiness probe passes the cluster's reason on. The liveness probe does not depend on it.
+		// The readiness probe reports the cluster's error. The liveness probe succeeds regardless.
 		cl.ready = errors.New("catching up")
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); pr.Detail != "not ready: catching up" || pr.RetryAfter < 1 {
 			t.Errorf("readyz while catching up: got %+v, want that cause and a RetryAfter", pr)
@@ -338,15 +339,15 @@ func TestConsistencyLevels(t *testing.T) {
 			t.Errorf("the home page of an unhealthy node lacks its state or the reason:\n%s", home)
 		}
 
-		// Repeated probes do not flood the log.
+		// Repeated probes do not flood the server log.
 		if lines := strings.Count(f.log.String(), "route="+wire.PathReady); lines != 1 {
 			t.Errorf("two failed probes left %d lines in the log, want 1", lines)
 		}
 	})
 }
 
-// TestInternalErrorIsHiddenFromClient checks that the cause of an internal error appears only in the log, with the
-// request's ID.
+// TestInternalErrorIsHiddenFromClient checks that the cause of an internal error appears only in the server log, with the request
+// ID.
 func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -385,8 +386,8 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	})
 }
 
-// TestPanicInABatch checks that a panic in one line is an error of that line only. Each line has its own
-// goroutine, in which an unhandled panic would end the process.
+// A panic in one line of a batch must fail only that line. Each line has its own goroutine, in which an unhandled panic would end
+// the process.
 func TestPanicInABatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -441,8 +442,8 @@ func (f *fixture) breakState() {
 	f.writes.state = closed
 }
 
-// TestResolutionFailureIsLogged checks that DID Resolution tells only a code for an internal error, and that
-// the log has the cause.
+// TestResolutionFailureIsLogged checks that DID Resolution returns only a code for an internal error, and that the server log has
+// the cause.
 func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

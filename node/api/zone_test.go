@@ -35,7 +35,7 @@ func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	})
 }
 
-// When the registry records a version of the root zone, readers get an event of type zone. The fixture's journal begins
+// When the registry records a version of the root zone, the event stream carries an event of type zone. The fixture's log begins
 // with its policy, so this is the second event.
 func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 	t.Parallel()

@@ -56,7 +56,7 @@ func readFiles(t testing.TB, fs vfs.FS, dir string) map[string]string {
 	return files
 }
 
-// mustNotExist fails the test if fs has dir, or the temporary directory of a failed Receive.
+// mustNotExist fails the test if dir or its temporary directory, dir.partial, exists.
 func mustNotExist(t testing.TB, fs vfs.FS, dir string) {
 	t.Helper()
 	for _, d := range []string{dir, dir + ".partial"} {
@@ -139,7 +139,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Readers of one Source do not disturb each other: each returns the whole archive.
+// Readers of one Source are independent: each returns the whole archive.
 func TestReader(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -267,7 +267,6 @@ func TestNewRefuses(t *testing.T) {
 	}
 }
 
-// A file that changes while it is archived is found.
 func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 	t.Parallel()
 

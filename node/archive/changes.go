@@ -19,13 +19,13 @@ import (
 
 // This file writes and reads a change file: a range of applied Raft entries. The package comment has the format.
 
-// ChangesPrefix begins a change file of any version.
+// ChangesPrefix is the start of every change file, whatever its format version.
 const ChangesPrefix = "dcann changes "
 
 const (
 	changesMagic = ChangesPrefix + "1\n"
 
-	// maxBlock bounds the header and each entry's data, in bytes, so that a damaged length takes little memory.
+	// maxBlock bounds the header and each entry's data, in bytes, so that a corrupt length cannot cause a huge allocation.
 	maxBlock = 4 * state.MaxBatchBytes
 )
 
@@ -35,13 +35,13 @@ type ChangesHeader struct {
 	Node    string `json:"node"`    // name of the node that made it
 	Version string `json:"version"` // version of the release that made it
 
-	// Timeline is the random name, in hexadecimal, of the timeline that the indexes belong
-	// to: they repeat in other registries, and after a restore.
+	// Timeline is the random ID, in hexadecimal, of the timeline that the Raft indexes belong to. It is needed because indexes
+	// repeat in other registries and after a restore.
 	Timeline string `json:"incarnation"`
 
-	After     uint64    `json:"after"`     // the file continues a state that has applied this Raft index
-	Index     uint64    `json:"index"`     // of the last entry; equal to After if there is none
-	Term      uint64    `json:"term"`      // at Index
+	After     uint64    `json:"after"`     // the file applies on top of a state at this Raft index
+	Index     uint64    `json:"index"`     // Raft index of the last entry, or After if there are no entries
+	Term      uint64    `json:"term"`      // Raft term at Index
 	StateHash string    `json:"stateHash"` // hexadecimal, at Index
 	Created   time.Time `json:"created"`
 
@@ -64,7 +64,7 @@ func WriteChanges(w io.Writer, h ChangesHeader, entries iter.Seq2[state.Entry, e
 	}
 
 	sum := sha256.New()
-	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk) // each write repeats the error of an earlier one
+	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk) // errors are sticky, so checking a later write suffices
 	_, _ = out.WriteString(changesMagic)
 	if err := writeBlock(out, text); err != nil {
 		return err
@@ -95,10 +95,10 @@ func writeBlock(w io.Writer, data []byte) error {
 	return err
 }
 
-// ReadChanges reads a change file to its end, and verifies it. It calls visit, unless nil, with each entry, which visit
-// may keep. The checksum comes last, so a caller that cannot undo its work reads the file twice.
+// ReadChanges reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may retain
+// it. The checksum is verified only after the last entry, so a caller that cannot undo its work should read the file twice.
 //
-// The error is a *DamagedError if the stream is not a whole change file. Otherwise it is that of r or of visit.
+// The error is a *DamagedError if the stream is not a complete change file. Otherwise it is the error from r or visit.
 func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	h, err := in.header()
@@ -134,7 +134,7 @@ func ReadChangesHeader(r io.Reader) (ChangesHeader, error) {
 
 type changesReader struct {
 	r      *bufio.Reader
-	sum    hash.Hash // of all bytes so far
+	sum    hash.Hash // hash of all bytes read so far
 	offset int64
 }
 
@@ -145,7 +145,7 @@ func (in *changesReader) header() (h ChangesHeader, _ error) {
 	}
 	if string(start) != changesMagic {
 		var version int
-		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // 0 for any other text
+		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // version stays 0 if the prefix does not match
 		if err := formatversion.Check("the change file", version, 1); err != nil {
 			return h, intactError{&DamagedError{Detail: err.Error()}}
 		}
@@ -201,7 +201,7 @@ func (in *changesReader) end() error {
 	return err
 }
 
-// block reads a length, and as many bytes.
+// block reads a block with a 4-byte length prefix.
 func (in *changesReader) block() ([]byte, error) {
 	raw, err := in.read(4)
 	if err != nil {

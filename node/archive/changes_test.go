@@ -61,7 +61,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]), // a repeated entry
 	}
 
-	// The file is also cut off, and altered, at every byte.
+	// Also truncate the file, and flip a bit, at every offset.
 	for i := range whole {
 		altered := slices.Clone(whole)
 		altered[i] ^= 1
@@ -76,7 +76,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 	}
 }
 
-// The first line names the format's version. This release knows only version 1.
+// The first line names the format version. This release supports only version 1.
 func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
 	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
 	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
@@ -84,7 +84,7 @@ func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
 	}
 }
 
-// Any input is either read or refused with a DamagedError.
+// ReadChanges must either succeed or return a DamagedError, whatever the input.
 func FuzzReadChanges(f *testing.F) {
 	f.Add(encodeChanges(f, sampleEntries...))
 	f.Fuzz(func(t *testing.T, file []byte) {

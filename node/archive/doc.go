@@ -19,7 +19,7 @@
 //     published may be omitted. There is no whitespace, configuration is in base64, and times are in UTC.
 //     A stale archive of unknown age has the asOf 1970-01-01T00:00:00Z.
 //   - 32 bytes: SHA-256 of the header.
-//   - For each file that the header lists: its bytes, as many as the header says, then 32 bytes, their
+//   - For each file that the header lists: its content, of the size given in the header, then the content's 32-byte
 //     SHA-256. The files are in the order of their names, compared as bytes, and no name occurs twice.
 //   - 32 bytes: SHA-256 of all bytes before.
 //
@@ -42,8 +42,8 @@
 //
 // # Change files
 //
-// A change file has the Raft entries that a node has applied in a range of indexes. A backup and the files that follow
-// it give the registry's later state. A block is a length of 4 bytes, and as many bytes.
+// A change file holds the Raft entries that a node has applied in a range of indexes. Replaying change files on top of a
+// backup yields the registry's later state. Below, a block is a 4-byte length followed by that many bytes.
 //
 //   - 16 bytes: "dcann changes 1" and a line feed.
 //   - A block: a ChangesHeader as JSON.

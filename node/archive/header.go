@@ -21,14 +21,14 @@ import (
 
 // The limits of the format, for writers and readers.
 const (
-	// MaxHeader is the size of the largest header in bytes of JSON. It has room for some 200,000 files: six
-	// terabytes of Pebble tables of 32 MiB.
+	// MaxHeaderBytes is the maximum size of the header's JSON. It has room for some 200,000 files: six terabytes of 32 MiB Pebble
+	// tables.
 	MaxHeader = 8 << 20
 
-	// MaxKind is the length of the longest Header.Kind in bytes.
+	// MaxKindLen is the maximum length of Header.Kind in bytes.
 	MaxKind = 32
 
-	// MaxName is the length of the longest file name in bytes.
+	// MaxNameLen is the maximum length of a file name in bytes.
 	MaxName = 128
 )
 
@@ -48,7 +48,7 @@ type Header struct {
 	ClusterVersion     uint32    `json:"level"`         // version of the state machine's rules in force
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
-	Position           uint64    `json:"position"`      // next position in the journal, the state's list of changes
+	Position           uint64    `json:"position"`      // next position in the registry's log
 	StateHash          string    `json:"stateHash"`     // hexadecimal, at Index
 	Configuration      []byte    `json:"configuration"` // encoded Raft configuration
 	ConfigurationIndex uint64    `json:"configurationIndex"`
@@ -63,14 +63,13 @@ type Header struct {
 	// if there is none.
 	Published string `json:"published,omitzero"`
 
-	Files []File `json:"files"` // in the order of their names; set by New
+	Files []File `json:"files"` // sorted by name; set by New
 }
 
-// unknownAge stands for a zero Header.AsOf in the JSON. The zero time itself would be omitted, as if the archive were current,
-// and earlier releases refuse a header that spells it out.
+// unknownAge encodes a zero Header.AsOf in the JSON. The zero time itself would be omitted, as if the archive were current, and
+// earlier releases reject a header that contains it.
 var unknownAge = time.Unix(0, 0).UTC()
 
-// File is one file of the archive.
 type File struct {
 	Name string `json:"name"` // [A-Za-z0-9._-]{1,128}, neither "." nor ".."
 	Size int64  `json:"size"` // bytes
@@ -115,8 +114,8 @@ func (h *Header) check() error {
 	return nil
 }
 
-// maxContent is the largest size of all files together. It leaves room for the rest of the archive, so that
-// no size overflows.
+// maxContent is the maximum total size of the files. It leaves room for the header and checksums, so that the archive's size
+// cannot overflow.
 const maxContent = math.MaxInt64 >> 1
 
 // validName reports whether s is allowed as File.Name.
@@ -179,7 +178,7 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 	}
 	if string(b[:len(magic)]) != magic {
 		var version int
-		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // 0 for any other text
+		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // version stays 0 if the prefix does not match
 		if err := formatversion.Check("the archive", version, 1); err != nil {
 			return 0, intactError{&DamagedError{Detail: err.Error()}}
 		}
@@ -203,7 +202,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 
 	var h Header
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
-	if errors.Is(err, json.ErrUnknownName) { // the checksum is right, so the member was written on purpose
+	if errors.Is(err, json.ErrUnknownName) { // the checksum matched, so this is not corruption
 		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
 		return Header{}, intactError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
 	}
@@ -244,7 +243,6 @@ type DamagedError struct {
 	Detail string // what was found and what was expected
 }
 
-// Error implements error.
 func (e *DamagedError) Error() string {
 	if e.File != "" {
 		return fmt.Sprintf("damaged archive: file %s, at byte %d: %s", e.File, e.Offset, e.Detail)
@@ -252,8 +250,8 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// intactError is the error for a file of a newer release or another kind. It unwraps to a *DamagedError, like that for any other
-// unreadable stream, but its message does not say "damaged".
+// intactError reports a file that is undamaged, but from a newer release or of the wrong type. It unwraps to a *DamagedError,
+// like the error for any other unreadable stream, but its message does not say "damaged".
 type intactError struct{ cause *DamagedError }
 
 func (e intactError) Error() string { return e.cause.Detail }

@@ -73,7 +73,7 @@ func TestDamageIsNamed(t *testing.T) {
 	mustRefuse(t, []byte("PK\x03\x04 this is something else"), 0, "expected \"dcann archive 1")
 }
 
-// rawArchive makes an archive with any header and files. All its checksums are right.
+// rawArchive builds an archive with an arbitrary header and files, and valid checksums.
 func rawArchive(header string, files ...string) []byte {
 	b := binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header)))
 	b = append(b, header...)
@@ -101,7 +101,7 @@ func TestHostileHeaders(t *testing.T) {
 	fs := vfs.NewMem()
 	valid := headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`)
 	_, err := Receive(fs, bytes.NewReader(rawArchive(valid, "x", "")), "to", Limits{}, nil)
-	must(t, err) // an archive like this is accepted, so the ones below are refused for their headers
+	must(t, err) // the baseline is accepted, so the cases below fail only for their headers
 
 	withAsOf := strings.Replace(valid, `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1)
 	h, err := Receive(fs, bytes.NewReader(rawArchive(withAsOf, "x", "")), "stale", Limits{}, nil)
@@ -148,7 +148,7 @@ func TestHostileHeaders(t *testing.T) {
 	}
 }
 
-// Receive must not allocate memory for a length that the archive only claims to have.
+// Receive must not allocate memory based on a declared length before the data has arrived.
 func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	t.Parallel()
 	b := binary.BigEndian.AppendUint32([]byte(magic), math.MaxUint32)
@@ -193,7 +193,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 	}
 }
 
-// The destination must not exist, and its parent must. What an earlier attempt left in DIR.partial is discarded.
+// The destination must not exist, and its parent must. Leftovers of an earlier attempt in DIR.partial are discarded.
 func TestDestination(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
@@ -223,7 +223,7 @@ func TestReceiver(t *testing.T) {
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
 
-	// Abort comes shortly before the end of the archive, and may be repeated.
+	// Abort shortly before the end of the archive. A second Abort is harmless.
 	r := NewReceiver(fs, "to", Limits{}, nil)
 	_, err := r.Write(b[:len(b)-40])
 	must(t, err)
@@ -267,12 +267,12 @@ type failingReader struct{ err error }
 
 func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
-// If any one operation on the disk fails, Receive leaves nothing that looks like a complete archive.
+// Whichever disk write fails, Receive returns the error and leaves no files.
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 
-	// Each round lets the next disk write fail.
+	// Round i makes disk write number i fail.
 	for fail := 0; ; fail++ {
 		n, mem := 0, vfs.NewMem()
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -287,7 +287,7 @@ func TestDiskFails(t *testing.T) {
 		}))
 
 		h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
-		if n <= fail { // all of them were tried
+		if n <= fail { // no fault was injected: every write has been tried
 			must(t, err)
 			if fail < 10 {
 				t.Errorf("Receive made %d disk writes, want at least 10", fail)
@@ -325,7 +325,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			} else {
 				whole++
 			}
-			_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil) // again, after the crash
+			_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil) // retry after the crash
 			if err != nil && !errors.Is(err, os.ErrExist) {
 				t.Errorf("seed %d: Receive after a crash: got %v, want nil or ErrExist", seed, err)
 			}
@@ -353,8 +353,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 	}
 }
 
-// An archive that is accepted is archived to the same bytes again. No archive makes Receive panic, or write
-// outside of its directory.
+// Archiving an accepted archive again must yield the same bytes. No input may make Receive panic, or write outside its directory.
 func FuzzReceive(f *testing.F) {
 	whole := archiveOf(f, sampleFiles())
 	f.Add(whole)
@@ -388,8 +387,8 @@ func FuzzReceive(f *testing.F) {
 	})
 }
 
-// withValidChecksums makes an archive of b, as a header and one file, with the right checksums. So the fuzzer also
-// reaches the code behind the checksums.
+// withValidChecksums splits b into a header and one file, and adds valid checksums, so that the fuzzer reaches the code after the
+// checksum verification.
 func withValidChecksums(b []byte) []byte {
 	if len(b) < prefixLen {
 		return b

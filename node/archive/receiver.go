@@ -16,7 +16,7 @@ import (
 
 // Limits restrict what a receiver accepts. The zero value accepts every archive that fits on the disk.
 type Limits struct {
-	Reserve uint64 // bytes that must stay free, if the file system tells how many are
+	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
 // Receive unpacks the archive that it reads from r to dir. It reads r to its end. dir must not exist, and its
@@ -63,8 +63,8 @@ type Receiver struct {
 
 	text   []byte // JSON of the header
 	header Header
-	total  int64 // size of the archive; 0: not known yet
-	done   int64 // bytes so far
+	total  int64 // size of the archive, or 0 if not yet known
+	done   int64 // bytes received so far
 
 	index       int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil
@@ -72,8 +72,8 @@ type Receiver struct {
 	archiveHash hash.Hash // of the whole stream
 	fileHash    hash.Hash // of the current file
 
-	// scratch is a copy of the bytes to write. A vfs.File may modify its argument, and an io.Writer must not
-	// modify that of its caller.
+	// scratch holds a copy of the bytes to write. vfs.File.Write may modify its argument, which Receiver.Write, as an io.Writer,
+	// must not do.
 	scratch []byte
 
 	made   bool // the temporary directory has been created, so remove must delete it
@@ -95,8 +95,8 @@ func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total 
 	return r
 }
 
-// Write implements io.Writer. It takes the next bytes of the archive. An error removes everything that was
-// unpacked, and all further calls return it.
+// Write unpacks the next bytes of the archive. On an error it removes everything that was unpacked, and all further calls return
+// the same error.
 func (r *Receiver) Write(p []byte) (n int, err error) {
 	if r.closed {
 		return 0, errors.New("cannot receive an archive: the transfer has already finished")
@@ -172,7 +172,6 @@ func (r *Receiver) collect(n int, f func(field []byte) error) {
 	r.start = r.done
 }
 
-// complete passes the complete field to its handler.
 func (r *Receiver) complete() error {
 	field := r.field
 	r.field = r.field[:0]
@@ -219,11 +218,11 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 	return r.nextFile()
 }
 
-// checkSpace checks the header against the limits, before anything is written.
+// checkSpace checks that the archive fits on the disk with Limits.Reserve to spare, before anything is written.
 func (r *Receiver) checkSpace() error {
 	content := r.header.ContentSize()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {
-	case err != nil: // the file system cannot tell
+	case err != nil: // free space is unknown, so accept the archive
 	case usage.AvailBytes < r.limit.Reserve || usage.AvailBytes-r.limit.Reserve < uint64(content):
 		return fmt.Errorf("cannot receive an archive: its files have %d bytes and %d must stay free, but the disk has %d free",
 			content, r.limit.Reserve, usage.AvailBytes)
@@ -247,7 +246,6 @@ func (r *Receiver) makeTempDir() error {
 	return r.fs.MkdirAll(r.tempDir, 0o700)
 }
 
-// checkDirAbsent returns an error if the destination exists.
 func (r *Receiver) checkDirAbsent() error {
 	switch _, err := r.fs.Stat(r.dir); {
 	case err == nil:
@@ -258,7 +256,7 @@ func (r *Receiver) checkDirAbsent() error {
 	return nil
 }
 
-// nextFile begins the next file, or the checksum at the end.
+// nextFile starts receiving the next file, or the final checksum after the last file.
 func (r *Receiver) nextFile() error {
 	r.index++
 	if r.index == len(r.header.Files) {
@@ -308,12 +306,12 @@ func (r *Receiver) onArchiveSum(sum []byte) error {
 	return nil
 }
 
-// diskError wraps an error of the disk.
 func (r *Receiver) diskError(err error) error {
 	return fmt.Errorf("cannot receive an archive to %s: %w", r.dir, err)
 }
 
-// Finish ends the archive. When it returns nil, dir is complete and synced. It may be called once.
+// Finish checks that the archive is complete, and moves it into place. When it returns nil, dir is complete and synced. It may be
+// called only once.
 func (r *Receiver) Finish() (Header, error) {
 	if r.closed {
 		return Header{}, errors.New("cannot receive an archive: the transfer has already finished")
@@ -336,7 +334,6 @@ func (r *Receiver) Finish() (Header, error) {
 	return r.header, nil
 }
 
-// truncatedError returns the error for a stream that ends too early.
 func (r *Receiver) truncatedError() error {
 	if r.file == nil {
 		return truncated(r.start, "", int64(len(r.field)), int64(r.need))

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// chunk is how many bytes are read and written at once.
+// chunk is the size of a read or write buffer, in bytes.
 const chunk = 256 << 10
 
 // Source is a directory to be archived. Its files must not change until it has been read, which holds for a Pebble
@@ -161,7 +161,6 @@ func (r *reader) finish() error {
 	return err
 }
 
-// Close implements io.Closer.
 func (r *reader) Close() error {
 	if r.err == nil {
 		r.err = errors.New("archive: already closed")

@@ -10,8 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// TestVerify checks that Verify, like Receive, accepts a complete archive, and none that is cut or altered
-// anywhere.
+// Verify, like Receive, accepts a complete archive, and rejects a truncated or altered one.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	whole := archiveOf(t, sampleFiles())
@@ -24,7 +23,7 @@ func TestVerify(t *testing.T) {
 		t.Errorf("header %+v, want %+v", got, want)
 	}
 
-	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestReceiveDetectsEveryAlteredByte tries each byte
+	for i := 0; i < len(whole); i += 13 { // a sample; TestReceiveDetectsEveryAlteredByte tries every byte
 		altered := bytes.Clone(whole)
 		altered[i] ^= 1
 		for what, damaged := range map[string][]byte{"cut": whole[:i], "altered": altered} {

@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestDamagedLog opens logs whose file was damaged. Open must return an error that says what to do, and must
-// not end the process.
+// Opening a damaged log file must return an error that tells the operator what to do, and must not crash the process.
 func TestDamagedLog(t *testing.T) {
 	t.Parallel()
 	const page = 4096

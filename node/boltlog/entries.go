@@ -14,7 +14,7 @@ import (
 // This file implements raft.LogStore on top of a BoltStore. It keeps a checksum in the Extensions field of each entry, and
 // verifies the checksum whenever the entry is read.
 
-// bounds are the indexes of the first and the last entry; 0 and 0 if there is none.
+// bounds holds the indexes of the first and the last entry. Both are 0 if the log is empty.
 type bounds struct{ first, last uint64 }
 
 // expect returns an error if b differs from want.
@@ -46,9 +46,9 @@ func (f *File) loadBounds() error {
 	return nil
 }
 
-// checkEnds checks that the first and the last entry are stored under their own indexes. checkPages detects a corrupt key
-// elsewhere, because it breaks the order of the keys. But the first key can shrink, and the last one grow, with the order
-// intact. Corrupt content of these two entries is left to GetLog, because the node may never need them.
+// checkEnds checks that the first and the last entry are stored under their own indexes. checkPages detects any other corrupt
+// key, because it breaks the key order. But the first key can decrease, and the last key increase, without breaking the order.
+// Corrupt content of these two entries is left to GetLog, because the node may never need them.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {
@@ -60,16 +60,16 @@ func (f *File) checkEnds() error {
 	return nil
 }
 
-// Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
+// Bounds returns the indexes of the first and the last entry. Both are 0 if the log is empty.
 func (f *File) Bounds() (first, last uint64, err error) {
 	b := f.bounds.Load()
 	return b.first, b.last, nil
 }
 
-// FirstIndex returns the index of the first entry; 0 if there is none.
+// FirstIndex returns the index of the first entry, or 0 if the log is empty.
 func (f *File) FirstIndex() (uint64, error) { return f.bounds.Load().first, nil }
 
-// LastIndex returns the index of the last entry; 0 if there is none.
+// LastIndex returns the index of the last entry, or 0 if the log is empty.
 func (f *File) LastIndex() (uint64, error) { return f.bounds.Load().last, nil }
 
 // GetLog reads an entry into l. The error is raft.ErrLogNotFound if index is outside the log. It is a *DamageError if
@@ -98,7 +98,8 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
-		// Entries that an earlier release wrote, before the index ChecksumsFrom, have no checksum. Only their index is checked.
+		// Entries before the index ChecksumsFrom were written by an earlier release, and may have no checksum. In that case only
+		// the index is checked.
 		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().ChecksumsFrom
 		if !predatesChecksums || l.Index != index {
 			err = verifyEntry(l, index)
@@ -120,9 +121,9 @@ func (f *File) spans(index uint64) bool {
 // because a gap can be legitimate: it remains for a while after a snapshot was installed beyond the end of the log.
 var errMissing = fmt.Errorf("the Raft log should have this entry, but it is missing: %w", raft.ErrLogNotFound)
 
-// StoreLogs durably writes entries to the log. It adds a checksum to each entry that has none: such an entry is new, or
-// comes from a leader that runs an earlier release. If an entry has a wrong checksum, StoreLogs writes nothing and
-// returns an error that wraps ErrAltered.
+// StoreLogs durably writes entries to the log. It adds a checksum to each entry that has none: such an entry is new, or comes
+// from a leader that runs an earlier release. If an entry has a wrong checksum, StoreLogs writes nothing and returns an error
+// that wraps ErrBadChecksum.
 func (f *File) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if len(l.Extensions) == 0 {
@@ -137,7 +138,7 @@ func (f *File) StoreLogs(logs []*raft.Log) error {
 // StoreLog is StoreLogs for one entry.
 func (f *File) StoreLog(l *raft.Log) error { return f.StoreLogs([]*raft.Log{l}) }
 
-// ErrAltered is the error for an entry that arrives with a wrong checksum.
+// ErrBadChecksum is the error for an entry that arrives with a wrong checksum.
 var ErrAltered = errors.New("entries for the Raft log were corrupted in transit, and were not stored")
 
 // DeleteRange deletes the entries from first to last, both included.

@@ -57,9 +57,9 @@ func (h *logContents) read(path string) error {
 	return nil
 }
 
-// sampleLog makes a log with entries of all sizes, a term and a vote. Its free pages hold what it held before:
-// fewer entries, entries that were overwritten, and earlier votes. restored is the size of one more value.
-// The log ends up with the entries 2 to 13, and a vote for n2 in term 4.
+// sampleLog creates a log with entries of all sizes, a term and a vote. Its free pages hold stale versions: fewer entries,
+// overwritten entries, and earlier votes. restored is the size in bytes of an extra stable-store value. The log ends up with the
+// entries 2 to 13, and a vote for n2 in term 4.
 func sampleLog(t *testing.T, restored int) (path string) {
 	t.Helper()
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
@@ -102,12 +102,12 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// corruptor reads changed copies of a log's file. Each must read as the file does, or be refused as damaged.
+// corruptor reads corrupted copies of a log file. Each copy must either yield the original contents, or be rejected as damaged.
 type corruptor struct {
 	t               *testing.T
 	dir             string
-	whole           []byte // the file
-	page            int    // size of its pages
+	whole           []byte // content of the original file
+	page            int    // page size in bytes
 	want            logContents
 	count, detected int
 }
@@ -122,10 +122,10 @@ func newCorruptor(t *testing.T, path string) *corruptor {
 	return c
 }
 
-// used returns the part of the file that was ever written.
+// used returns the length of the file without its trailing zeros.
 func (c *corruptor) used() int { return len(bytes.TrimRight(c.whole, "\x00")) }
 
-// setByte reads a copy of the file in which one byte is changed.
+// setByte checks a copy of the file in which one byte is changed.
 func (c *corruptor) setByte(at int, to byte) {
 	c.count++
 	corrupted := filepath.Join(c.dir, fmt.Sprint(c.count)) // a new file each time: Bolt may keep one open
@@ -156,7 +156,8 @@ func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	flipBits(t, 5)
 }
 
-// flipBits flips bits in the heads of all pages, and in other bytes that were written. It tries one byte in oneIn.
+// flipBits flips one bit at a time, in the first bytes of every page and in a sample of other non-zero bytes. The larger oneIn
+// is, the fewer bytes it tries.
 func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
@@ -184,12 +185,12 @@ func flipBits(t *testing.T, oneIn int) {
 	}
 }
 
-// A vote is in the record. No flip in the record or its key changes it.
+// The vote is stored in the metadata record. A flipped bit in the record or its key must never change the vote unnoticed.
 func TestBitFlipChangesNoVote(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
 	rng := rand.New(rand.NewPCG(1, 2))
-	root := int(c.head().root) * c.page // few values are inside the root page
+	root := int(c.head().root) * c.page // a small bucket is stored inline in the root page
 	page := bytes.TrimRight(c.whole[root:root+c.page], "\x00")
 	if bytes.Count(page, []byte("LastVoteCand")) != 1 {
 		t.Fatal("the vote is not in the root page")
@@ -199,7 +200,7 @@ func TestBitFlipChangesNoVote(t *testing.T) {
 	}
 }
 
-// head returns the newer of the file's two first pages.
+// head returns the newer of the file's two meta pages.
 func (c *corruptor) head() metaPage {
 	first, err := readMeta(bytes.NewReader(c.whole), 0)
 	must(c.t, err)
@@ -211,8 +212,8 @@ func (c *corruptor) head() metaPage {
 	return first
 }
 
-// One flipped bit makes 0 of a page's count of 1, 2 or 4 elements. Nothing else in the page contradicts that
-// count, and the first or the last entries are gone.
+// One flipped bit can turn a page's element count of 1, 2 or 4 into 0. The page would look consistent, and the log would silently
+// lose its first or last entries.
 func TestZeroedElementCountIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
@@ -224,15 +225,15 @@ func TestZeroedElementCountIsDetected(t *testing.T) {
 	}
 }
 
-// One flipped bit in a reference to a page can lead to an older version of that page, whose entries and values
-// all have the right checksums. Which page has which number is chance, so the test tries every page.
+// One flipped bit in a page reference can point it to an older version of that page, whose entries and values all have valid
+// checksums. Page numbers are unpredictable, so the test tries every page.
 func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	t.Parallel()
-	c := newCorruptor(t, sampleLog(t, 1500)) // so many values have a page of their own
+	c := newCorruptor(t, sampleLog(t, 1500)) // large enough that the values bucket gets its own page
 	head := c.head()
 
-	// follow walks Bolt's tree, and points each reference to every page in turn. A page header has the kind at byte 8
-	// and the element count at byte 10.
+	// follow walks Bolt's tree, and redirects each page reference to every page in turn. A page header has the kind at byte 8 and
+	// the element count at byte 10.
 	var follow func(number int)
 	follow = func(number int) {
 		page := number * c.page
@@ -243,7 +244,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 			at := element + 8
 			if e := c.whole[element:]; kind == leafPage && native.Uint32(e) == 0 {
 				continue
-			} else if kind == leafPage { // a bucket, whose value begins with the number of its root
+			} else if kind == leafPage { // a bucket, whose value begins with its root's page number
 				at = element + int(native.Uint32(e[4:])+native.Uint32(e[8:]))
 			}
 			for other := range byte(head.pages) {
@@ -259,7 +260,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	}
 }
 
-// The keys of a small log are in one page, so nothing limits the first and the last of them.
+// A small log has all its keys in one page, so no parent page bounds the first and the last key.
 func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 	t.Parallel()
 
@@ -271,7 +272,7 @@ func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 			must(t, db.StoreLog(&raft.Log{Index: i, Term: 1}))
 		}
 		must(t, db.Close())
-		const entry = "\x86\xaaAppendedAt" // how each entry begins, right behind its key
+		const entry = "\x86\xaaAppendedAt" // the start of every encoded entry, which directly follows its key
 		replaceIn(t, db.Path(), string(bigEndian(tt.from))+entry, string(bigEndian(tt.to))+entry)
 		if _, err := Open(db.Path(), unsynced(0)); !IsDamage(err) {
 			t.Errorf("%+v: got %v, want damage", tt, err)
@@ -279,7 +280,7 @@ func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 	}
 }
 
-// replaceIn overwrites each old in a file, which may be open, with text of the same length.
+// replaceIn overwrites every occurrence of old in a file with text, which must have the same length. The file may be open.
 func replaceIn(t *testing.T, path, old, text string) {
 	t.Helper()
 	content := contentOf(t, path)
@@ -292,7 +293,7 @@ func replaceIn(t *testing.T, path, old, text string) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// An open log loses its last entry. A write would copy the damaged page into one that passes every check.
+// If an open log loses its last entry, writes must fail. A write would copy the damaged page into one that passes every check.
 func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
 	t.Parallel()
 	db, err := Open(sampleLog(t, 4), unsynced(0))
@@ -307,8 +308,8 @@ func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
 	}
 }
 
-// BenchmarkLogWrite says what the checks cost an append, beside a bare BoltStore that writes no
-// freelist. Nothing is synced: a disk takes far longer than all of this.
+// BenchmarkLogWrite measures the cost of this package's checks per append, compared with a bare BoltStore that writes no
+// freelist. Nothing is synced, because fsync would dominate the result.
 func BenchmarkLogWrite(b *testing.B) {
 	type file interface {
 		raft.LogStore
@@ -336,7 +337,7 @@ func BenchmarkLogWrite(b *testing.B) {
 					if err := db.StoreLogs([]*raft.Log{{Index: index, Term: 1, Data: data, AppendedAt: time.Now()}}); err != nil {
 						b.Fatal(err)
 					}
-					if index%400 == 0 { // as a log that is cut: 400 large entries are 16 MB
+					if index%400 == 0 { // mimic log compaction; 400 large entries are 16 MB
 						if err := db.DeleteRange(index-400, index-1); err != nil {
 							b.Fatal(err)
 						}

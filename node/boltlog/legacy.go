@@ -59,7 +59,7 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	checksumsFrom := binary.BigEndian.Uint64(summary[24:])
 	wantSum := binary.BigEndian.Uint32(summary[32:])
 
-	if transaction != uint64(tx.ID()) { // the summary is stale: an even older release has written since
+	if transaction != uint64(tx.ID()) { // stale summary: an even older release wrote to the file after it
 		return r, nil
 	}
 	if wantSum != sum {

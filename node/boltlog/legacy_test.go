@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// releasedLog returns a copy of a file that package boltlog of release 2f6334b wrote. It holds the entries 3 to
-// 6, and a vote for n2 in term 4.
+// releasedLog returns the path of a copy of a log file that release 2f6334b wrote. It holds the entries 3 to 6, and a vote for n2
+// in term 4.
 func releasedLog(t *testing.T) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "raft.db")
@@ -69,8 +69,8 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 	}
 }
 
-// A log of release 2bd6f12 has no checksums. It is accepted as it is, but only once. Its operator may have
-// gone back and forth between releases, which leaves a stale record.
+// A log of release 2bd6f12 has no checksums. Migration accepts its existing entries, and later entries must have checksums. The
+// test also downgrades and upgrades again, which leaves a stale metadata record.
 func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "raft.db")
@@ -79,7 +79,7 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 		raft.StableStore
 	}
 
-	// add appends entries. The term is the index of the last one.
+	// add appends entries, and sets the stored term to the last entry's index, so that the next call can detect a stale term.
 	add := func(db store, from, to uint64) error {
 		if term, _ := db.GetUint64([]byte("CurrentTerm")); term != from-1 {
 			return fmt.Errorf("the term is %d: expected %d", term, from-1)
@@ -125,7 +125,7 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	appendAsCurrent(10, 10)
 	expectEntries(10, 4)
 
-	// From here on an entry without a checksum is a damaged one.
+	// After the migration, a new entry without a checksum is damaged.
 	replaceIn(t, path, "Extensions", "Extensionr")
 	withCurrentRelease(t, path, func(db *File) error {
 		if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
@@ -151,7 +151,7 @@ func TestLostFreelistDoesNotRollBackTerm(t *testing.T) {
 	})
 }
 
-// A log in a newer format is refused as such, not as damaged, and is left unchanged.
+// A log in a newer format is rejected with an error that says so. It is not reported as damaged, and the file is left unchanged.
 func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	t.Parallel()
 	path := sampleLog(t, 4)

@@ -164,7 +164,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
-	isRoot := from == nil && to == nil // only a bucket's root page has no bounds; the children's errors pass through it
+	isRoot := from == nil && to == nil // only a bucket's root page has no bounds; wrap the error there
 	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
@@ -223,8 +223,8 @@ func (p *pageChecker) page(b, from, to []byte) error {
 	if at > len(b) {
 		return errElements
 	}
-	// A corrupt count shows in the loop below: the first key must begin right after the last element. If the count was
-	// corrupted to 0, that loop does not run. So check that the place of the first element is zeroed, as in an empty page.
+	// The loop below detects a corrupt count, because the first key must begin right after the last element. If the count was
+	// corrupted to 0, the loop does not run. So check that the first element's bytes are zero, as in an empty page.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
 		return errors.New("a page of the Raft log's file is damaged: it has elements, but its count is zero")
 	}

@@ -18,18 +18,18 @@ func unsynced(mapped int64) *bbolt.Options {
 	return o
 }
 
-// sectorSize is how many bytes a disk writes at once, completely or not at all.
+// sectorSize is the number of bytes that a disk writes atomically.
 const sectorSize = 512
 
-// After a power failure in the middle of a transaction, some sectors of its pages are written, but not the
-// first page, which refers to them. That is no damage: the log is as it was before the transaction.
+// A power failure in the middle of a transaction leaves some sectors of its pages written, but not the meta page that refers to
+// them. Open must not report that as damage: the log is as it was before the transaction.
 func TestTornTransactionLeavesLogReadable(t *testing.T) {
 	t.Parallel()
 	failPower(t, 40)
 }
 
-// failPower makes random transactions. For every second one, it reads the file that a power failure in the middle
-// would leave.
+// failPower runs random transactions. For every second transaction, it simulates a power failure in the middle and checks that
+// the file is still readable.
 func failPower(t *testing.T, steps int) {
 	path := filepath.Join(t.TempDir(), "raft.db")
 	tornPath := filepath.Join(t.TempDir(), "cut.db")
@@ -91,7 +91,7 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 		return first, from, db.DeleteRange(from, next-1)
 	}
 
-	// Set makes these two transactions.
+	// Write a stable-store value, under its own key or in the metadata record.
 	key := []byte{byte('a' + rng.IntN(5))}
 	value := bytes.Repeat([]byte("v"), 1+rng.IntN(50))
 	if rng.IntN(2) == 0 {
@@ -100,8 +100,8 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 	return first, next, db.setInRecord(key, value)
 }
 
-// torn returns what a power failure may leave while a file changes from before to after. The first two pages
-// are written last, so they are as before.
+// torn returns a file image that a power failure may leave while the file changes from before to after. Bolt writes its two meta
+// pages last, so they keep their old content.
 func torn(rng *rand.Rand, before, after []byte) []byte {
 	image := make([]byte, len(after))
 	copy(image, before)

@@ -12,7 +12,7 @@ import (
 func (Machine) SinceBoot() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		panic("clock_gettime(CLOCK_BOOTTIME): " + err.Error()) // every kernel that Go runs on has it
+		panic("clock_gettime(CLOCK_BOOTTIME): " + err.Error()) // every kernel that Go supports has this clock
 	}
 	return time.Duration(t.Nano())
 }

@@ -19,12 +19,11 @@ type Clocks interface {
 
 var started = time.Now()
 
-// Steady returns the monotonic time since this process started, excluding time spent suspended. Use it for deadlines
-// that are stored as numbers, because the wall clock may be set back by years.
+// SinceStart returns the monotonic time since this process started, excluding time spent suspended. Use it for deadlines that are
+// stored as numbers, because the wall clock may be set back by years.
 func Steady() time.Duration { return time.Since(started) }
 
 // Machine implements Clocks with the real clocks of this machine.
 type Machine struct{}
 
-// Now implements Clocks.
 func (Machine) Now() time.Time { return time.Now() }

@@ -16,9 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file detects a wrong wall clock. Each entry of the journal (the registry's list of changes) is dated by the
-// leader's clock. These timestamps, called registry time, never go backwards. So one entry from a clock that is far ahead
-// would misdate all later entries.
+// This file detects a wrong wall clock. The leader's clock dates each entry of the registry's log. These timestamps, called
+// registry time, never go backwards. So one entry from a clock that is far ahead would misdate all later entries.
 
 // MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
@@ -27,36 +26,35 @@ const MaxOffset = 5 * time.Second
 // correct.
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often NoteRight records that the clock is correct. A step (a jump of the wall clock, as when someone sets
-// it) is measured from the latest record. That is deliberate: small corrections, such as NTP makes, must not add up over weeks
-// to more than MaxOffset and raise a warning.
+// noteEvery is how often NoteAgreesWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
+// someone sets it) is measured from the latest record. That is deliberate: NTP's small corrections must not add up over weeks to
+// more than MaxOffset and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
 
-// Watch checks the wall clock of this machine without asking another node. A node with a suspect clock writes nothing,
-// because the journal's timestamps come from that clock. The clock is suspect
-//   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it
-//     with the uptime, which cannot be set;
+// Watch checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because the
+// timestamps of log entries come from that clock. The clock is suspect
+//   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
+//     uptime, which cannot be set;
 //   - if it is more than MaxOffset behind the registry's last entry;
-//   - if this node is the leader, and cannot rule out that the clock jumped far ahead during a reboot. That is so if the
-//     clock has not been found correct since the reboot, and shows a time more than maxGap after both the last entry
-//     and the last time at which it was found correct.
+//   - if this node is the leader, and cannot rule out that the clock jumped far ahead during a reboot. That is so if the clock
+//     has not been found correct since the reboot, and shows a time more than maxGap after both the last entry and the last time
+//     at which it was found correct.
 //
-// While the clock is suspect, Watch has a warning that says why ("doubt" in messages and in other packages). The warning
-// ends once the clock is known to be right, as when it is corrected or an operator confirms it. Safe for concurrent use.
+// While the clock is suspect, Watch keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
+// is corrected or an operator confirms it. Safe for concurrent use.
 type Watch struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// Right lets the owner overrule a warning. Check calls it when a warning begins. If it returns true, Watch drops the
-	// warning and trusts the clock, as after Confirm. A development node always returns true, and a production node false.
-	// It must be set before Check is called.
+	// AutoConfirm is called by Check when a warning begins. If it returns true, Watch drops the warning and trusts the clock, as
+	// after Confirm. A development node always returns true, and a production node false. It must be set before Check is called.
 	Right func(warning string) bool
 
-	// Event gets a message for the operator when a warning begins, unless Right overrules it, and when a warning ends.
+	// Event receives a message for the operator when a warning begins, unless AutoConfirm returns true, and when a warning ends.
 	// It must be set before Check is called.
 	Event event.Reporter
 
@@ -70,7 +68,7 @@ type Watch struct {
 	path   string
 }
 
-// savedState is what a node knows about its clock. It survives a restart.
+// savedState is the part of a Watch's state that is stored on disk, and so survives a restart.
 type savedState struct {
 	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
 	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime when it was last known to be correct; nil if unknown
@@ -141,7 +139,7 @@ func (w *Watch) update(leads bool) (now time.Time, warning warningKind, why stri
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	// A pause of the process between reading the two clocks looks like a step. So a warning is checked a second time.
+	// A process pause between reading the two clocks looks like a step, so check again before raising a warning.
 	for range 2 {
 		var offset time.Duration
 		now, offset = w.read()
@@ -165,7 +163,7 @@ func (w *Watch) read() (now time.Time, offset time.Duration) {
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 
-// Values for the parameter leads of evaluate. Only a leader is checked for a long gap, so asLeader is the stricter check.
+// Values for evaluate's leads parameter. Only a leader is checked for a long gap, so asLeader is the stricter check.
 const (
 	asLeader   = true
 	asFollower = false
@@ -197,7 +195,7 @@ func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warni
 	}
 	gap := now.Sub(lastTrusted)
 	unverifiedGap := saved.Offset == nil && last > 0 && gap > maxGap
-	matters := leads || w.warning == clockUnverified // once raised, the warning outlasts the leadership
+	matters := leads || w.warning == clockUnverified // once raised, the warning stays even if leadership is lost
 	if unverifiedGap && matters {
 		return clockUnverified, w.message("says %s: that is %d days after the registry's last entry, "+
 			"and after this clock was last known to be right", formatTime(now), gap/(24*time.Hour))
@@ -221,8 +219,8 @@ func direction(step time.Duration) string {
 	return "forward"
 }
 
-// NoteRight records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does not
-// clear a warning.
+// NoteAgreesWithMajority records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does
+// not clear a warning.
 func (w *Watch) NoteRight() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

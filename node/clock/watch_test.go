@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// machine has clocks that only the test moves, and the Watch of its node.
+// machine is a fake Clocks that only the test advances, together with the Watch under test.
 type machine struct {
 	t              *testing.T
 	dir, boot      string
@@ -35,7 +35,7 @@ func (m *machine) start() {
 	m.watch = watch
 }
 
-// do carries out an event, such as "restart" or "step 6s".
+// do simulates an event, such as "restart" or "step 6s".
 func (m *machine) do(event string) {
 	verb, argument, _ := strings.Cut(event, " ")
 	d, err := time.ParseDuration(cmp.Or(argument, "0s"))
@@ -49,7 +49,7 @@ func (m *machine) do(event string) {
 	case "run":
 		m.now = m.now.Add(d)
 		m.uptime += d
-	case "entry": // dated so far ahead of this clock
+	case "entry": // the last entry is dated d ahead of this clock
 		m.lastEntry = m.now.Add(d)
 	case "reboot":
 		m.now = m.now.Add(d)
@@ -76,7 +76,7 @@ func (m *machine) do(event string) {
 	}
 }
 
-// Each case begins with a clock that is known to be right, at the time of the last entry.
+// Each case starts with a clock that is known to be correct, and that shows the time of the last entry.
 func TestSuspectClock(t *testing.T) {
 	const behind = "before the registry's last entry"
 	const gap = "30 days after"
@@ -84,7 +84,7 @@ func TestSuspectClock(t *testing.T) {
 	for _, test := range []struct {
 		events   string
 		follower bool
-		want     string // in the warning; empty if the clock is trusted
+		want     string // substring of the expected warning; empty if the clock is trusted
 	}{
 		{events: "step 5s"},
 		{events: "step 6s", want: "set forward"},

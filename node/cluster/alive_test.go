@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// mustBlockLiveness requires that Alive does not answer while a loop of n is stuck, and that it succeeds after free
-// has freed the loop.
+// mustBlockLiveness checks that CheckAlive blocks while one of n's loops is stuck, and that it succeeds once free has unblocked
+// the loop.
 func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
@@ -30,7 +30,7 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	case err := <-answer:
 		free()
 		t.Fatalf("Alive returned %v, want it to block while a loop is stuck", err)
-	case <-time.After(5 * maintenance.ProgressInterval): // a longer wait could only find more
+	case <-time.After(5 * maintenance.ProgressInterval): // still blocked, as expected
 	}
 
 	free()
@@ -39,7 +39,7 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	}
 }
 
-// submitLater starts a write on n. The end of the test waits for its outcome.
+// submitLater starts a write on n in the background. The test's cleanup waits for it.
 func submitLater(t *testing.T, n *node) {
 	t.Helper()
 	_, op := newPassport()
@@ -51,7 +51,7 @@ func submitLater(t *testing.T, n *node) {
 	t.Cleanup(func() { <-done })
 }
 
-// Alive does not answer while Raft hangs in a log write. pauseRaft causes that, and returns the function that ends it.
+// CheckAlive blocks while Raft hangs in a Raft log write. pauseRaft causes the hang, and returns a function that ends it.
 func TestLivenessBlocksWhileLogIsStuck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -59,7 +59,7 @@ func TestLivenessBlocksWhileLogIsStuck(t *testing.T) {
 	})
 }
 
-// stateDisk makes the disk of a state hang or be full.
+// stateDisk injects faults into the state's file system: writes can hang, or fail with ENOSPC.
 type stateDisk struct {
 	hangs gate
 	full  atomic.Bool
@@ -133,7 +133,6 @@ func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
 	})
 }
 
-// mustBeAlive requires that all nodes are alive.
 func (f *fleet) mustBeAlive() {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), 90*time.Second)
@@ -145,8 +144,8 @@ func (f *fleet) mustBeAlive() {
 	}
 }
 
-// A node is alive if its clock differs from the majority's, or is distrusted, because a restart would not set
-// the clock. A replica is alive although it never votes or leads.
+// A node is alive even if its clock differs from the majority's or is suspect, because a restart would not fix the clock. A
+// replica is alive although it never votes or leads.
 func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock), "r1": new(fakeClock)}
@@ -158,7 +157,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 
 		f.waitSettled()
 		f.mustBeAlive()
-		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
+		clocks["n1"].asleep.Store(-int64(time.Minute)) // slow since boot, so only peers can detect it
 		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })
 		f.mustBeAlive()
 

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// renaming is an accredited provider, and its signed update to a new name.
+// renaming holds an accredited provider and a signed update that renames it.
 type renaming struct {
 	*passport
 	update *registry.Operation
@@ -47,7 +47,7 @@ func (r renaming) approvalBy(key jws.Signer, at time.Time) registry.Signed {
 
 func (r renaming) approval() registry.Signed { return r.approvalBy(accreditation(), time.Now()) }
 
-// renamed reports whether the registry has the update. It fails the test if the provider is pending.
+// renamed reports whether n has applied the update. It fails the test if the provider's status is pending.
 func (r renaming) renamed(t *testing.T, n *node) bool {
 	t.Helper()
 	v := rogue.Must(n.st.Record(r.id))
@@ -57,7 +57,8 @@ func (r renaming) renamed(t *testing.T, n *node) bool {
 	return v.Head == r.update.Name
 }
 
-// Approvals come through a follower, among other writes. Each is one Raft entry, so nothing stands between its journal entries.
+// Approvals are submitted to the leader and to a follower, among other writes. An approval is one Raft entry, so its entries in
+// the registry's log are consecutive.
 func TestApprovalIsOneEntryAmongOtherWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -129,7 +130,8 @@ func TestRefusedApprovalChangesNothing(t *testing.T) {
 	})
 }
 
-// The approval passes its first validation while a write that forbids it is not committed yet.
+// The approval passes its first validation while a conflicting write is still uncommitted. It must be rejected once that write
+// commits.
 func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 	t.Parallel()
 	revocation := func(r renaming, _ *node) registry.Signed {
@@ -151,7 +153,7 @@ func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 
 			network.delay(leader.cfg.Name, "*", 2*batchWait)
 			first := submitInBackground(t, leader, earlier(r, leader))
-			time.Sleep(batchWait + time.Millisecond) // it is proposed by then
+			time.Sleep(batchWait + time.Millisecond) // long enough for the write to be proposed
 			synctest.Wait()
 			if _, _, err := leader.st.Check(r.approval(), registry.MillisOf(time.Now())); err != nil {
 				t.Fatalf("the first write is applied already: %v", err)
@@ -171,8 +173,8 @@ func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 	}
 }
 
-// Each message takes 4 ms. So the leader crashes before the approval arrives, before and after the followers have its entry, and
-// after the commit.
+// Each message takes 4 ms, so the successive rounds crash the leader before the approval arrives, before and after the followers
+// have its entry, and after the commit.
 func TestApprovalIsWholeOrAbsentAfterLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -214,7 +216,8 @@ func TestApprovalIsWholeOrAbsentAfterLeaderCrash(t *testing.T) {
 	})
 }
 
-// TestNodeWithApprovalInFlightWinsNoElection shows what depends on this.
+// An approval must stay in flight until it is committed, because that keeps its node from winning a later election
+// (TestNodeWithApprovalInFlightCannotWinElection).
 func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -224,7 +227,7 @@ func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
 
 		network.delay(leader.cfg.Name, "*", 2*batchWait)
 		sent := submitInBackground(t, leader, r.approval())
-		time.Sleep(batchWait + time.Millisecond) // it is proposed by then
+		time.Sleep(batchWait + time.Millisecond) // long enough for the approval to be proposed
 		synctest.Wait()
 		if r.renamed(t, leader) {
 			t.Fatal("the approval is applied already")
@@ -243,7 +246,8 @@ func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
 	})
 }
 
-// A node may stall between its last validation of an approval and Raft's append. It must not lead again before that has ended.
+// A node may stall between its last validation of an approval and Raft's append. It must not become leader again until that
+// approval has an outcome.
 func TestNodeWithApprovalInFlightWinsNoElection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Backup returns a consistent snapshot of the state. The caller reads it as an archive (node/archive) and closes it. The
-// snapshot holds everything that any node acknowledged before the call. Writes go on.
+// Backup returns a consistent snapshot of the state. The caller reads it as an archive (node/archive) and closes it. The snapshot
+// holds everything that any node acknowledged before the call. Writes continue meanwhile.
 //
 // Before it returns, Backup reads all rows and compares them with the state's hash, so that a damaged backup never replaces a
 // good one. That takes minutes on a large state.
 //
-// If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: there is no leader, or
-// the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is
-// true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is. A node
-// that has no data yet, or is behind its backups, always refuses.
+// If the node cannot confirm that its state is complete, it returns an error of kind Unavailable: there is no leader, or the node
+// is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is true,
+// Backup returns the node's state anyway, and the archive header's AsOf says how old it is. Backup always fails on a node that
+// has no data yet, or whose backups are newer than its data.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, error) {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 	return fsm.OpenStateSnapshotContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
 }
 
-// checkHasData refuses a state without its first policy, which names the country and comes before all records.
+// checkHasData returns an error if the state has no policy yet. The first policy names the country, and precedes all records.
 func (c *Cluster) checkHasData() error {
 	if c.data.State.Policy() == nil {
 		return peerrpc.Unavailable("this node has no data yet: wait until it is ready")
@@ -63,7 +63,7 @@ func (c *Cluster) checkHasData() error {
 
 // confirmUpToDate returns nil once the state holds everything that was acknowledged before the call.
 func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
-	// A stale backup is mostly wanted when there is no leader, so do not wait long for one.
+	// A stale backup is usually requested because there is no leader, so do not wait long for a leader.
 	if stale {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.LeaderWait)

@@ -1,7 +1,8 @@
 package cluster
 
-// This file keeps a voter from continuing a past that its backups contradict, as after a rollback of its disk. A sole voter then
-// refuses writes. One of several stays out of Raft until a leader has admitted it again (membership.StartupCheck).
+// This file stops a voter whose backups are newer than its data, as after a disk rollback, from forking the registry's history.
+// Such a voter is put on hold. A sole voter then rejects writes. A voter with peers stays out of Raft until a leader has
+// readmitted it (membership.StartupCheck).
 
 import (
 	"context"
@@ -28,7 +29,7 @@ import (
 // backupCheckWait limits each of the check's two waits: for the node's first term as leader, and for the list of backups.
 const backupCheckWait = 5 * time.Second
 
-// laterBackupsFile has the laterBackups, beside the Raft log.
+// laterBackupsFile stores laterBackups, in the Raft log's directory.
 const laterBackupsFile = "later-backups"
 
 var (
@@ -51,15 +52,17 @@ const (
 	overruleAdvice = "If the files are forged or from a test restore, run dcann cluster overrule " + wire.OverruleBackups
 )
 
-// laterBackups are the last Raft indexes of the files that went past this node's data at a start. They are stored, because a
-// later start may not see these files, or may have reached their indexes with other entries.
+// laterBackups records the last Raft index of each backup file that was found to be ahead of this node's data. The indexes are
+// stored because a later start may not see these files, or the node may by then have reached those indexes with different
+// entries.
 type laterBackups struct {
 	Timeline  string   `json:"timeline"`
 	Found     []uint64 `json:"found"`
 	Overruled []uint64 `json:"overruled"`
 }
 
-// readLaterBackups returns the zero value if dir has no such file, which is usual.
+// readLaterBackups reads laterBackupsFile in dir. It returns the zero value if the file is missing, which is the normal case, or
+// unreadable.
 func readLaterBackups(dir string) (later laterBackups) {
 	text, _ := os.ReadFile(filepath.Join(dir, laterBackupsFile))
 	if json.Unmarshal(text, &later) != nil {
@@ -68,15 +71,17 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// WasBehindBackups reports whether the stopped node in dir has found later writes in the backups of this timeline, and was not
-// overruled. Its last index does not tell, because that grows with each start and each check.
+// WasBehindBackups reports whether the stopped node in dir found backups of this timeline that are newer than its data, and no
+// operator has overruled that finding. Comparing the node's last index would not work, because that index grows with each start
+// and each check.
 func WasBehindBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
-// ForecastHold returns an error if a node would be held at its next start, as far as its files show that without being
-// opened. dir is Config.Dir, and names are the backups that the node has no record of.
+// CheckNotBehindBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
+// than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and names are the
+// backup files that the node has no record of.
 func ForecastHold(dir, node string, names []string, runs *lastbackup.Runs) error {
 	last := runs.Last()
 	isLater := func(f backups.IndexedFile) bool { return f.Node == node && f.Last > last.Position }
@@ -86,12 +91,12 @@ func ForecastHold(dir, node string, names []string, runs *lastbackup.Runs) error
 	return nil
 }
 
-// backupCheck is the state of the check. The zero value has passed it.
+// backupCheck tracks the comparison of this node's data with its backups. The zero value means that the check has passed.
 type backupCheck struct {
-	running chan struct{}       // closed at the end; nil if this node makes no check at its start
+	running chan struct{}       // closed when the startup check ends; nil if there is no such check
 	wasSole bool                // the node was the only voter at its start
 	logEnd  uint64              // the index of the last entry that the node had at its start
-	behind  lifecycle.LastError // why the node is held
+	behind  lifecycle.LastError // why the node is on hold, if it is
 
 	mu    sync.Mutex
 	later laterBackups
@@ -109,14 +114,16 @@ func (b *backupCheck) err() error {
 	return b.behind.Get()
 }
 
-// isBehind waits until the check has ended, and reports whether the node is held.
+// isBehind waits until the check has ended, and reports whether the node is on hold because its backups are newer than its data.
 func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 
-// holdsVote is isBehind for one of several voters. A sole voter takes part in Raft anyway, and so still answers plain lookups.
+// holdsVote reports whether the node must stay out of Raft because it is behind its backups. A sole voter joins Raft regardless,
+// so that it still serves lookups that need no proof.
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
-// allowBackup waits until the check has ended, so that the check does not find a file with this run's entries. It refuses for a
-// node that is behind, whose backup would displace the better files.
+// allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback. It
+// returns an error if the node is behind its backups, because retention would delete newer data to make room for this node's
+// backup.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
@@ -127,8 +134,8 @@ func (b *backupCheck) allowBackup() error {
 	return nil
 }
 
-// startBackupCheck begins the check, if this node needs one. logEnd is the last index that it had before Raft started, and
-// takesPart is that of startup.Ready.
+// startBackupCheck starts the check, if this node needs one. logEnd is the node's last index before Raft started. takesPart
+// reports whether package startup allows the node to participate in Raft at once.
 func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	b := &c.backupCheck
 	b.logEnd = logEnd
@@ -138,20 +145,20 @@ func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	switch {
 	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.FoundingIndex:
 	case takesPart && !b.wasSole:
-		// A leader has admitted the node without a vote, so nothing depends on what it had acknowledged before.
-		_ = c.overruleBackups() // after an error, the next start only asks for admission again
+		// A leader has admitted the node as a nonvoter, so nothing depends on the entries that it acknowledged earlier.
+		_ = c.overruleBackups() // on failure, the next start just requests admission again
 	case c.cfg.ListBackups != nil || len(b.later.Found) > 0:
 		b.running = make(chan struct{})
 		c.life.Go(c.compareAtStart)
 	}
 }
 
-// compareAtStart runs the check on the files of Config.ListBackups.
+// compareAtStart compares the node's data with the files that Config.ListBackups returns.
 func (c *Cluster) compareAtStart() {
 	b := &c.backupCheck
 	defer close(b.running)
 
-	// After a crash, the state knows its timeline only once the log is applied. Only a sole voter can wait for that.
+	// After a crash, the state's timeline is known only once the Raft log has been replayed. Only a sole voter can wait for that.
 	for began := time.Now(); b.wasSole && c.leadership.Leading() == nil && time.Since(began) < backupCheckWait; {
 		if !c.life.Sleep(tickInterval / 5) {
 			return
@@ -169,12 +176,13 @@ func (c *Cluster) compareAtStart() {
 		return
 	}
 
-	// Another voter's files may be ahead of any node that was down.
+	// Ignore other voters' files: they are normally ahead of a node that was down.
 	own := slices.DeleteFunc(files, func(f backups.IndexedFile) bool { return f.Node != c.cfg.Name })
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// CompareWithBackups runs a sole voter's check on files that a backup command has found, and that this node has no record of.
+// CompareWithBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
+// a backup command has found, and that this node has no record of.
 func (c *Cluster) CompareWithBackups(names []string) {
 	if c.backupCheck.isBehind() {
 		return
@@ -191,7 +199,7 @@ func (c *Cluster) CompareWithBackups(names []string) {
 	}
 }
 
-// compare holds the node with the error why if one of the files goes past its data.
+// compare puts the node on hold, with the error why, if any of the files ends after the node's data.
 func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.IndexedFile, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()
@@ -203,7 +211,7 @@ func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.IndexedF
 
 	for _, f := range files {
 		end := b.logEnd
-		if f.Node != c.cfg.Name || !b.wasSole { // a replica may have backed up entries of this run, or a leader sent older ones
+		if f.Node != c.cfg.Name || !b.wasSole { // a replica may have backed up entries since the start, or a leader may have sent more
 			end = max(end, c.raft.LastIndex())
 		}
 		if f.Last > end && !slices.Contains(b.later.Overruled, f.Last) && !slices.Contains(b.later.Found, f.Last) {
@@ -216,16 +224,16 @@ func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.IndexedF
 
 	b.behind.Set(why)
 	c.cfg.event(event.OutdatedData, why.Error(), "member", c.cfg.Name, "index", slices.Max(b.later.Found))
-	_ = c.saveLaterBackups(b.later) // without the file, the next start goes by the backups alone
+	_ = c.saveLaterBackups(b.later) // on failure, the next start relies on the backup list alone
 }
 
-// listBackups calls Config.ListBackups, if there is one.
+// listBackups calls Config.ListBackups, if it is set.
 func (c *Cluster) listBackups() []string {
 	if c.cfg.ListBackups == nil {
 		return nil
 	}
 
-	// One of several voters needs only its own files, and those that go past its data are dated after its last entry.
+	// A voter with peers needs only its own files, and only those dated after its last entry can be ahead of its data.
 	var series string
 	if policy := c.data.State.Policy(); policy != nil && !c.backupCheck.wasSole {
 		series = backups.RegistrySeries(policy.Country, c.cfg.Name)
@@ -252,10 +260,10 @@ func (c *Cluster) saveLaterBackups(later laterBackups) error {
 	return vfsutil.Replace(filepath.Join(c.cfg.Dir, laterBackupsFile), text, 0o600)
 }
 
-// BehindBackups returns an error while this node's backups contradict its data.
+// CheckBackupHold returns an error while this node is on hold because its backups are newer than its data.
 func (c *Cluster) BehindBackups() error { return c.backupCheck.behind.Get() }
 
-// overruleBackups lets the node continue. Later starts ignore the same files.
+// overruleBackups lifts the hold. Later starts ignore the files that caused it.
 func (c *Cluster) overruleBackups() error {
 	b := &c.backupCheck
 	b.mu.Lock()

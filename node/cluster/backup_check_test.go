@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// backedUpFleet is three voters that share a destination for their backups. It has only the files' names.
+// backedUpFleet is three voters that share a fake backup destination, which stores only file names.
 type backedUpFleet struct {
 	*fleet
 	said operatorMessages
@@ -53,10 +53,11 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp stores a change file of a node. It ends that many entries after the node's last, as a drill's file may.
+// backUp adds a change file for the named node. The file ends ahead entries past the node's applied index, as a file from a test
+// restore may.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
-	time.Sleep(2 * time.Second) // names have whole seconds
+	time.Sleep(2 * time.Second) // file names have a resolution of one second
 	n := f.server(name).node()
 	timeline, err := n.BackupHistory()
 	if err != nil {
@@ -71,7 +72,7 @@ func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	time.Sleep(2 * time.Second)
 }
 
-// mustBeHeld starts nodes, and checks that they are held and that no leader is elected.
+// mustBeHeld starts the named nodes, and checks that they are on hold because of their backups, and that no leader is elected.
 func (f *backedUpFleet) mustBeHeld(names ...string) {
 	f.t.Helper()
 	for _, name := range names {
@@ -87,7 +88,7 @@ func (f *backedUpFleet) mustBeHeld(names ...string) {
 	}
 }
 
-// mustElectUnheld restarts two nodes without the third, and checks that they accept a write.
+// mustElectUnheld restarts only the nodes a and b, and checks that neither is put on hold, and that they accept a write.
 func (f *backedUpFleet) mustElectUnheld(a, b string) {
 	f.t.Helper()
 	f.halt()
@@ -100,7 +101,8 @@ func (f *backedUpFleet) mustElectUnheld(a, b string) {
 	}
 }
 
-// rollBackUnseen has n1 and n2 acknowledge a write while n3 is down. It then stops all, and rolls n2 back to before that write.
+// rollBackUnseen has n1 and n2 acknowledge a write while n3 is down. It then stops all nodes, and rolls n2 back to before that
+// write. It returns the passport that n2 lost.
 func (f *backedUpFleet) rollBackUnseen() *passport {
 	n2 := f.server("n2")
 	f.halt()
@@ -126,7 +128,7 @@ func TestVoterBehindItsBackupsWaitsForLeader(t *testing.T) {
 			t.Errorf("a stale backup: got %v, want a refusal", err)
 		}
 
-		// The node remembers the files.
+		// The hold survives a restart, even if the backup files have disappeared.
 		f.server("n2").halt()
 		f.names = nil
 		f.mustBeHeld("n2")
@@ -139,7 +141,7 @@ func TestVoterBehindItsBackupsWaitsForLeader(t *testing.T) {
 	})
 }
 
-// The held voter does not count as a survivor, so it cannot block the operator's way out.
+// Recover must not count a voter that is on hold towards a surviving majority, or the operator could not recover the registry.
 func TestHeldVoterDoesNotPreventRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
@@ -179,12 +181,14 @@ func TestDrillThatHoldsAllVotersIsOverruledWithoutLeader(t *testing.T) {
 		f.waitForVote("n3")
 		f.mustAgree()
 
-		// n1 was overruled and n3 was admitted. Both are still far behind the files.
+		// n1's hold was overruled, and n3 was readmitted. Neither may be held again, although both are still far behind the
+		// files.
 		f.mustElectUnheld("n1", "n3")
 	})
 }
 
-// The leader has lost its majority, and has not yet noticed that. If it began to demote the held voter, an overrule would no longer help.
+// The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold, or overruling
+// the hold would not restore the quorum.
 func TestVoterStaysOverrulableUntilItIsAdmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
@@ -201,7 +205,8 @@ func TestVoterStaysOverrulableUntilItIsAdmitted(t *testing.T) {
 	})
 }
 
-// Each row leaves files that go past the data of n2. Then n2 and n3 must elect a leader without n1.
+// In each case, n2 has not lost data, although a backup file is ahead of it or the backups cannot be listed. n2 and n3 must still
+// elect a leader without n1.
 func TestHonestVoterIsNotHeld(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(f *backedUpFleet){
@@ -262,7 +267,7 @@ func TestHonestVoterIsNotHeld(t *testing.T) {
 	}
 }
 
-// rejoin empties a voter, and waits until it votes again.
+// rejoin wipes a voter's data, restarts it, and waits until it votes again.
 func (f *backedUpFleet) rejoin(name string) {
 	s := f.server(name)
 	s.halt()

@@ -28,7 +28,7 @@ func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 	})
 }
 
-// A timer can ask between the first election and the first policy. That backup would have no country and no data.
+// A backup timer can fire between the first election and the first policy. That backup would have no country and no data.
 func TestBackupBeforeFirstPolicyIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newFleet(t, 1, newNet(), nil)
@@ -47,8 +47,8 @@ func TestBackupBeforeFirstPolicyIsRefused(t *testing.T) {
 	})
 }
 
-// A node that is cut off or removed refuses a backup, or marks it as stale if the caller allows that. An unmarked
-// backup would silently lack what the others have acknowledged since.
+// A partitioned or removed node refuses to make a backup, or marks it as stale if the caller allows that. An unmarked backup
+// would silently lack the writes that the other nodes have acknowledged since.
 func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 	t.Parallel()
 	for name, disconnect := range map[string]func(f *fleet, n3 *node){

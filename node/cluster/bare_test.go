@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// bareRaft starts hashicorp/raft with the same log and the same settings, but without a state.
+// bareRaft starts hashicorp/raft with a node's log store and settings, but with a no-op state machine.
 func bareRaft(b *testing.B) *raft.Raft {
 	b.Helper()
 	db, err := boltlog.Open(filepath.Join(b.TempDir(), raftlog.FileName), boltlog.Options(2*defaults.LogBytes))
@@ -46,7 +46,6 @@ func bareRaft(b *testing.B) *raft.Raft {
 	return r
 }
 
-// noopFSM is a state machine without a state.
 type noopFSM struct{}
 
 func (noopFSM) Apply(*raft.Log) any                 { return nil }

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BenchmarkSubmit measures 256 wallets that create passports. The operations are signed before, and each
-// wallet has one of them in flight. Compare it with BenchmarkBareRaft.
+// BenchmarkSubmit measures 256 concurrent wallets that create passports. The operations are signed in advance, and each wallet
+// has one in flight. Compare it with BenchmarkBareRaft.
 func BenchmarkSubmit(b *testing.B) {
 	const wallets = 256
 	for _, pipeline := range []int{1, 2, defaults.Pipeline, 16} {
@@ -42,7 +42,7 @@ func BenchmarkSubmit(b *testing.B) {
 	}
 }
 
-// sign fills ops with creates, in parallel.
+// sign fills ops with signed create operations, in parallel.
 func sign(ops []*registry.Operation) {
 	inParallel(8, len(ops), func(i int) { _, ops[i] = newPassport() })
 }
@@ -61,9 +61,8 @@ func inParallel(workers, n int, do func(i int)) {
 	wg.Wait()
 }
 
-// BenchmarkBareRaft measures Raft alone, with entries of the same size. An entry holds one operation when
-// there are 256 callers, and 64 operations when there are four callers or one. Each caller waits for its
-// entry.
+// BenchmarkBareRaft measures Raft alone, with entries as large as real operations. An entry holds one operation when there are
+// 256 callers, and 64 operations when there are four callers or one. Each caller waits for its entry.
 func BenchmarkBareRaft(b *testing.B) {
 	for _, tt := range []struct {
 		name             string
@@ -92,7 +91,7 @@ func BenchmarkApply(b *testing.B) {
 	if err := n.Close(); err != nil {
 		b.Fatal(err)
 	}
-	index, _ := n.st.Applied() // a running node may still apply entries of its own
+	index, _ := n.st.Applied() // read after Close, because a running node may apply its own entries
 
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {
@@ -119,8 +118,8 @@ func BenchmarkApply(b *testing.B) {
 	done()
 }
 
-// measure starts the clock. The returned function stops it, and reports the rate and the processor time of an
-// operation. Other work on the machine does not change the processor time.
+// measure resets the benchmark timer. The returned function stops it, and reports the throughput and the CPU time per operation.
+// CPU time is unaffected by other load on the machine.
 func measure(b *testing.B) func() {
 	before := processorTime(b)
 	b.ResetTimer()
@@ -131,7 +130,7 @@ func measure(b *testing.B) func() {
 	}
 }
 
-// processorTime returns the user and system time that this process has used.
+// processorTime returns the user and system CPU time that this process has used.
 func processorTime(b *testing.B) time.Duration {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {

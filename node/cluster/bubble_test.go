@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// inBubble runs test in the virtual time of testing/synctest, beside other tests. Time passes only while all
-// goroutines of the test wait, so the machine's speed decides nothing. DESIGN.md says what stops that clock.
+// inBubble runs test in the virtual time of testing/synctest, in parallel with other tests. Time advances only while all of the
+// test's goroutines are blocked, so the result does not depend on the machine's speed. DESIGN.md lists what stalls the virtual
+// clock.
 func inBubble(t *testing.T, test func(t *testing.T)) {
 	t.Parallel()
 	bubble(t, test)
@@ -23,19 +24,19 @@ func runInBubble(t *testing.T, name string, test func(t *testing.T)) {
 	t.Run(name, func(t *testing.T) { inBubble(t, test) })
 }
 
-// bubble is like inBubble, but the caller waits for the end of test.
+// bubble is like inBubble, but does not mark the test as parallel.
 func bubble(t *testing.T, test func(t *testing.T)) { bubbleWithin(t, 20*time.Minute, test) }
 
 // bubbleWithin is bubble with a limit on the virtual time that test may take.
 func bubbleWithin(t *testing.T, limit time.Duration, test func(t *testing.T)) {
 	defer func() {
-		// Raft never answers a future that was queued when it shut down, so a goroutine may be left waiting.
+		// Raft never completes a future that was queued when it shut down, so a goroutine may be left blocked.
 		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), "blocked goroutines remain") {
 			panic(r)
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		// The tickers of a node keep the clock going, so synctest does not notice a test that waits for ever.
+		// A node's tickers keep virtual time advancing, so synctest cannot detect a deadlocked test. Use a timer instead.
 		hangs := time.AfterFunc(limit, func() {
 			debug.SetTraceback("all")
 			panic(t.Name() + " hangs")
@@ -53,7 +54,7 @@ func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	runInBubble(t, "unguarded", func(t *testing.T) { test(t, true) })
 }
 
-// gate lets goroutines pass while it is open. Unlike a mutex, it lets virtual time continue while they wait.
+// gate blocks goroutines while it is shut. Unlike with a mutex, virtual time keeps advancing while they wait.
 type gate struct{ opened atomic.Pointer[chan struct{}] }
 
 // shut makes pass block, until open is called or the test ends.

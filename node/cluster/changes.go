@@ -18,15 +18,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// WriteChanges writes the applied Raft entries after the index after to w, as a change file (node/archive). term is
-// the term at that index, or 0 if the caller does not know it. If after is 0, the file has no entries, and only says how far
-// this node is.
+// WriteChanges writes a change file (node/archive) to w, with the applied Raft entries whose index is greater than after. term is
+// the term at index after, or 0 if the caller does not know it. If after is 0, the file has no entries, and only reports this
+// node's applied index.
 //
-// It neither reads nor flushes the state's rows, and does not keep the Raft log from being cut. A node that cannot confirm
-// that it is up to date writes what it has, and marks the file as stale.
+// It neither reads nor flushes the state's rows, and does not block compaction of the Raft log. A node that cannot confirm that
+// it is up to date writes the entries that it has, and marks the file as stale.
 //
-// A refusal comes before the first byte. Its kind is NotFound if the log does not continue from that entry, so that only a
-// full backup helps.
+// If WriteChanges rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does not
+// continue from that entry. The caller then needs a full backup.
 func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uint64) error {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return err
@@ -64,7 +64,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 			"run dcann cluster upgrade")
 	}
 
-	// Until the new timeline has begun, new entries would pass for those that the old one had at these indexes.
+	// Until the new timeline has begun, new entries would be mistaken for the old timeline's entries at the same indexes.
 	_, _, diverged, err := c.data.Divergence()
 	if err != nil {
 		return h, err
@@ -91,7 +91,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 	}
 }
 
-// checkLogContinues returns nil if the log has all entries that h declares, and they follow an entry of this term.
+// checkLogContinues checks that the Raft log holds all entries in h's range, and that the entry before them has the given term.
 func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader, term uint64) error {
 	if h.After > h.Index && h.Stale {
 		return peerrpc.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
@@ -122,8 +122,8 @@ func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader
 	return nil
 }
 
-// appliedEntries yields the entries that Raft has passed to the state, after the index after and up to last. It reads each
-// one in a transaction of its own, so a slow consumer holds up no write.
+// appliedEntries yields the command and configuration entries with an index in (after, last]. It reads each entry in a separate
+// transaction, so that a slow consumer does not block writes.
 func (c *Cluster) appliedEntries(ctx context.Context, after, last uint64) iter.Seq2[state.Entry, error] {
 	return func(yield func(state.Entry, error) bool) {
 		for index := after + 1; index <= last; index++ {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// restoredState returns the state in a backup of n.
+// restoredState makes a backup of n, and opens the state that it contains.
 func restoredState(t *testing.T, n *node) *state.Store {
 	t.Helper()
 	backup, err := n.Backup(timeoutContext(t), false)
@@ -37,7 +37,7 @@ func restoredState(t *testing.T, n *node) *state.Store {
 	return st
 }
 
-// replayFrom applies the changes of n to st, and expects the hash that they declare.
+// replayFrom fetches a change file from n, applies it to st, and checks the resulting state hash against the file's header.
 func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 	t.Helper()
 	var file bytes.Buffer
@@ -72,7 +72,8 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 			t.Error("the leader's changes are marked as stale")
 		}
 
-		// n1 appends an entry that is never committed. If its file had that entry, the next file would not fit.
+		// n1 appends an entry that is never committed. If its change file included that entry, the next file would not apply on
+		// top.
 		f.net.isolate("n1")
 		_, overruled := newPassport()
 		if err := f.tryWrite("n1", overruled, time.Second); err == nil {
@@ -100,7 +101,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 		n := f.leader()
 		early := n.AppliedIndex()
 
-		// One write after the other: concurrent ones may share an entry, and a cut keeps the last entry.
+		// Write sequentially to get two entries: concurrent writes may share an entry, and compaction keeps the last entry.
 		f.createPassports("n1", 1)
 		f.createPassports("n1", 1)
 		f.cutLogs()
@@ -124,7 +125,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 	})
 }
 
-// Writes and log truncation go on while the reader of WriteChanges has stopped after one byte.
+// Writes and Raft log compaction continue while the consumer of WriteChanges stalls after one byte.
 func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -27,7 +27,7 @@ func startWithStoppedFollower(t *testing.T, change func(name string, c *Config))
 	return f, leader, stopped
 }
 
-// checkUntilAllAnswer repeats a check until all nodes have answered it.
+// checkUntilAllAnswer repeats CompareStates until every node has reported its hash.
 func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes answer a check", func() bool {
@@ -38,12 +38,11 @@ func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	return report
 }
 
-// A check finds the node whose state differs from the others.
 func TestCheckFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		f.createPassports(leader.cfg.Name, 3) // the first write has the index of s's foreign entry
 		s.start()
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)
@@ -91,8 +90,7 @@ func (s *server) applyForeignEntry(leader *node) {
 	}
 }
 
-// A check right after a leadership transfer waits for the next leader. Otherwise it would fail during the short time
-// without one.
+// CompareStates must wait for the next leader right after a leadership transfer, instead of failing while there is none.
 func TestCheckWaitsForTheNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -103,7 +101,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 		for range 3 {
 			leader := f.waitSettled()
 			asked := f.server(f.followers(leader)[0]).node()
-			testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
+			testkit.Eventually(t, "leadership is handed over", func() bool { // a transfer may time out, so retry
 
 				// The empty name lets the leader choose its successor.
 				return f.leader().TransferLeadership(timeoutContext(t), "") == nil
@@ -118,7 +116,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 	})
 }
 
-// A damaged row does not change the hash of the state. A full check reads the rows and finds it.
+// A damaged row does not change the state's stored hash, so only a full check, which reads the rows, detects it.
 func TestFullCheckFindsCorruptRow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _, s := startWithStoppedFollower(t, nil)
@@ -175,7 +173,7 @@ func (s *server) corruptRecord() {
 	}
 }
 
-// quietLogger drops Pebble's messages about what goes well.
+// quietLogger drops Pebble's info messages.
 type quietLogger struct{ pebble.Logger }
 
 func (quietLogger) Infof(string, ...any) {}

@@ -18,7 +18,8 @@ const (
 	year = 365 * day
 )
 
-// knowsClock reports whether n has noted the offset of its wall clock from the time since boot.
+// knowsClock reports whether n has saved the offset between its wall clock and its uptime, which it does once the clock is known
+// to be correct.
 func (n *node) knowsClock(t *testing.T) bool {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.cfg.Dir, "clock.json"))
@@ -28,8 +29,8 @@ func (n *node) knowsClock(t *testing.T) bool {
 	return strings.Contains(string(text), `"offset"`)
 }
 
-// canWrite reports whether n accepts an operation of a wallet. ahead is how far the clock of the wallet is
-// ahead of the clock of this process.
+// canWrite reports whether n accepts an operation from a wallet whose clock is ahead of this process's clock by the given
+// duration.
 func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	t.Helper()
 	_, op := newPassportAhead(ahead)
@@ -40,11 +41,11 @@ func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	return err == nil
 }
 
-// mustRefuseWritesForClock requires that a node refuses writes because of its clock, writes nothing by itself, and is
-// not ready.
+// mustRefuseWritesForClock checks that n rejects writes because its clock is suspect, appends no entries of its own, and is not
+// ready.
 func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	t.Helper()
-	// After the barrier, Raft's own entry of a new term is in the log.
+	// The barrier ensures that Raft's no-op entry for the new term is already in the Raft log.
 	if err := n.raft.Barrier(time.Minute).Error(); err != nil {
 		t.Fatal(err)
 	}
@@ -67,8 +68,8 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	}
 }
 
-// If the wall clock is set by more than clock.MaxOffset (5 s), a single node refuses writes and warns once. It resumes
-// when the clock is right again. In a fakeClock, ahead moves only the wall clock, and asleep also the time since boot.
+// If the wall clock is stepped by more than clock.MaxOffset (5 s), a single node rejects writes and warns once. It resumes when
+// the clock is correct again. In a fakeClock, ahead moves only the wall clock, and asleep also moves the uptime.
 func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 	t.Parallel()
 	for _, step := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
@@ -94,8 +95,8 @@ func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 	}
 }
 
-// These are no reasons to call the operator: a leap second, an NTP client that sets the clock by a little, a
-// machine that sleeps for a month, and a registry to which nobody writes meanwhile.
+// None of these may need an operator's confirmation: a leap second, small NTP steps, or a machine that is suspended for over a
+// month without any writes.
 func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -110,7 +111,7 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 			t.Error("a write was refused after a suspension of 40 days")
 		}
 
-		for i := range 3 { // in small steps
+		for i := range 3 { // small NTP steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
 			n.clocks.Watch.NoteRight()
@@ -140,15 +141,15 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	})
 }
 
-// A starting node needs the operator's confirmation if its clock was set while it was stopped, or if after a reboot the
-// clock is behind the last entry or more than 30 days further on. A confirmation outlasts restarts.
+// A starting node needs the operator's confirmation if its clock was stepped while it was stopped, or if after a reboot the clock
+// is behind the last entry or more than 30 days ahead of it. A confirmation survives restarts.
 func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
 
-		// The node is down for the time later. Meanwhile its wall clock is stepped by ahead.
+		// restart stops the node for the duration later, and meanwhile steps its wall clock by ahead.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {
@@ -220,7 +221,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 	})
 }
 
-// With --dev the clock always counts as right.
+// With --dev, Config.ClockRight always returns true, so a clock step never stops writes.
 func TestClockRightHookOverridesClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -247,7 +248,7 @@ func TestClockRightHookOverridesClockWarning(t *testing.T) {
 	})
 }
 
-// The clocks of all nodes follow one time server, which goes wrong.
+// This simulates a faulty time server that all nodes follow.
 func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
@@ -298,7 +299,7 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 	})
 }
 
-// The clock of one node is set. The others lead. This node is not ready until its clock is right again or
+// When the leader's clock is stepped, another node takes over. The former leader is not ready until its clock is corrected or
 // confirmed.
 func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -322,7 +323,8 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 	})
 }
 
-// A virtual machine was paused with all its clocks. Then its wall clock is set right.
+// A virtual machine was paused, which stopped all its clocks. The step that later corrects its wall clock must not raise a
+// warning.
 func TestClockCorrectionAfterPauseIsAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
@@ -331,15 +333,15 @@ func TestClockCorrectionAfterPauseIsAccepted(t *testing.T) {
 		n1 := f.server("n1").node()
 		offset := func() bool { return n1.knowsClock(t) }
 		testkit.Eventually(t, "n1 knows that its clock is right", offset)
-		clocks["n1"].asleep.Store(-int64(time.Minute)) // the wall clock and the time since boot are late
+		clocks["n1"].asleep.Store(-int64(time.Minute)) // both the wall clock and the uptime fall behind
 		testkit.Eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
 		clocks["n1"].ahead.Store(int64(time.Minute))
 		testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
 	})
 }
 
-// An operator confirmed a wrong clock, or an earlier release wrote by one. The registry continues and says that
-// registry time is ahead. It also says when the clock has caught up.
+// Registry time can be ahead of the clock if an operator confirmed a wrong clock, or an earlier release wrote with one. The node
+// keeps accepting writes, logs that registry time is ahead, and logs again when the clock has caught up.
 func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -352,7 +354,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 			}
 		}
 
-		// A write by a clock that is an hour ahead moves registry time ahead. Then the clock is set right.
+		// A write with a clock that is an hour fast moves registry time ahead. Then the clock is corrected.
 		machine.ahead.Store(int64(time.Hour))
 		confirm()
 		testkit.Eventually(t, "the node writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
@@ -376,7 +378,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
 			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.TimeAhead(), n.Ready())
 		}
-		if times := operator.count(" ahead of the clock"); times != 2 { // the message about the end counts too
+		if times := operator.count(" ahead of the clock"); times != 2 { // the "not ahead" message matches too
 			t.Errorf("it said %d times that registry time is ahead, want once: %q", times, operator.all)
 		}
 	})
@@ -400,8 +402,8 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 
 		for _, s := range f.servers {
 			m := machines[s.name]
-			m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...
-			m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
+			m.ahead.Store(int64(30 * time.Second))   // The wall clock is correct,
+			m.asleep.Store(-int64(30 * time.Second)) // but the uptime omits the pause.
 			testkit.Eventually(t, s.name+" continues", func() bool { return s.node().Ready() == nil })
 		}
 		_, op := newPassport()
@@ -420,7 +422,7 @@ func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 			}
 		})
 
-		// These writes take no virtual time. If each added a millisecond, registry time would be 100 ms ahead.
+		// These writes take no virtual time. Without the proposer's pacing, registry time would end up 100 ms ahead.
 		for range 100 {
 			_, op := newPassport()
 			n.mustSubmit(t, op)

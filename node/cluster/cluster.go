@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Cluster is this node's part in the Raft cluster of its country. All methods are safe for concurrent use. It does not own the
+// Cluster is this node's member of its country's Raft cluster. All methods are safe for concurrent use. It does not own the
 // state: close the Cluster first, then the Store.
 type Cluster struct {
 	cfg           *Config
@@ -35,14 +35,14 @@ type Cluster struct {
 	others        *startup.Others
 	machine       *fsm.Machine
 
-	// The paths of a write and of a read.
+	// These parts serve writes and reads.
 	leadership *leadership
 	writes     *writes
 	reads      *reads
 	freshness  *freshness
 	follower   *follower
 
-	// The background work.
+	// These parts run in the background.
 	reports       *report.Table
 	replication   *transport.Replication
 	recentMembers *transport.RecentMembers
@@ -77,36 +77,36 @@ type Cluster struct {
 	closeErr  error
 }
 
-// Done is closed when the node cannot go on. For example, the state could not apply an entry, the log could not be written, or
-// a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at once: it must not go
-// on answering.
+// Done returns a channel that is closed when the node must stop. For example, the state could not apply an entry, the Raft log
+// could not be written, or a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at
+// once: it must not serve further requests.
 func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 
 // Err returns why Done is closed, and nil while it is open.
 func (c *Cluster) Err() error { return c.life.Err() }
 
-// Fail closes Done for a reason that the caller found. It does not wait.
+// Fail closes Done, and makes Err return why. It does not block.
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }
 
-// AppliedIndex is the Raft index up to which the state shows all entries. The header Dcann-Index carries it.
+// AppliedIndex returns the Raft index up to which all entries are visible in the state. The Dcann-Index header carries it.
 func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
 
-// Submit writes a signed object to the registry, waits until it is applied, and returns the result. An object that is already
-// known returns its first result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to
-// the leader, which never forwards them again.
+// Submit writes a signed object to the registry, waits until it is applied, and returns the result. Resubmitting an object
+// returns its original result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to the
+// leader, which never forwards them again.
 //
-// A refusal is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
+// A rejection is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
 // was acknowledged before the call.
 //
 // The error has a registry kind. Unavailable means that the write is not confirmed: its outcome may be unknown. It is safe to
-// try again, here or at another node; Error.RetryAfter says when.
+// retry, here or at another node; Error.RetryAfter says when.
 func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
 	result, err := c.writes.submit(ctx, c.writes.signedSubmission(o))
 	return result, c.withNetworkCause(err)
 }
 
-// ExpectWrite announces a write that is about to be parsed, which includes the check of its signature. While many writes are
-// announced, the leader lets its next batch fill. Call parsed exactly once, before Submit, and also if the write is invalid.
+// ExpectWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
+// leader delays its next batch to include them. Call parsed exactly once, before Submit, even if the write is invalid.
 func (c *Cluster) ExpectWrite() (parsed func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
@@ -119,30 +119,30 @@ func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint3
 	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
 }
 
-// ReadIndex is the barrier for a linearizable read. It returns nil when the state shows everything that any node acknowledged
-// before the call. It works on every node: a follower asks the leader. The error's kind is Unavailable.
+// ReadIndex is the barrier for a linearizable read. It returns nil once the state includes everything that any node acknowledged
+// before the call. It works on every node: a follower queries the leader. The error's kind is Unavailable.
 func (c *Cluster) ReadIndex(ctx context.Context) error {
 	return c.withNetworkCause(c.reads.ReadIndex(ctx))
 }
 
-// WaitIndex returns nil when the state shows the entry at index. With it, a client can read on any node what it wrote on
-// another. The error's kind is Unavailable.
+// WaitIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. The error's
+// kind is Unavailable.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 	return c.withNetworkCause(c.reads.WaitIndex(ctx, index))
 }
 
-// Bounded is the check for a read with bounded staleness. It returns nil if the state shows everything that was acknowledged
-// at least MaxContactAge ago, and otherwise an error of kind Unavailable. Once the only voter has led, it answers bounded reads
-// even when it cannot write, so a full disk stops no reads.
+// CheckBoundedRead checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
+// everything that was acknowledged at least MaxContactAge ago, and otherwise an error of kind Unavailable. A sole voter that has
+// been leader once passes even when it cannot write, so a full disk does not stop reads.
 func (c *Cluster) Bounded() error { return c.withNetworkCause(c.freshness.checkBounded()) }
 
-// Staleness is the age of this node's state: everything that was acknowledged longer ago is certain to be in it. known is
-// false until the node has led or has heard from a leader. The call takes about a hundred nanoseconds.
+// Staleness returns an upper bound on the age of this node's state: the state includes every write that was acknowledged longer
+// ago. known is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
 func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshness.staleness() }
 
-// Join makes a node a member, or gives a member another address. It may be called on any node.
+// Join adds a node to the cluster, or changes a member's address. It may be called on any node.
 //
-// A new voter first catches up as a nonvoter, because a voter counts for the quorum. Join returns when the node
+// A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. Join returns when the node
 // votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted
 // later. A replica never votes, so Join returns as soon as it serves reads.
 func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, replica bool) error {
@@ -155,7 +155,7 @@ func (c *Cluster) Remove(ctx context.Context, name string) error {
 	return c.changer.Remove(ctx, name)
 }
 
-// Removal returns the message that the named node was removed, and what to do about it.
+// RemovalMessage returns a message that tells an operator that the named node was removed, and what to do about it.
 func Removal(name string) string { return membership.RemovalMessage(name) }
 
 // TransferLeadership transfers leadership to the voter named to or, if to is empty, to the healthiest voter. The error's kind
@@ -164,43 +164,45 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 	return c.changer.TransferLeadership(ctx, to)
 }
 
-// Knows reports whether this node has heard of the named node. Only such nodes may connect. A removed founder still may,
-// so that it learns of its removal, but its Raft messages and all calls except hello are refused.
-// The same holds for a node that a recovery left behind, so that both sides notice a split.
+// IsKnown reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
+// so that it can learn of its removal, but its Raft messages and all its calls except hello are rejected. The same holds for a
+// node that a recovery dropped, so that both sides can detect a split brain.
 func (c *Cluster) Knows(name string) bool {
 	return c.others.Knows(name) || c.others.RecoveryWithout(name) != nil
 }
 
-// Check compares the states of all members at one index. Equal hashes mean that the members have written the same
+// CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
 // bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and
-// compares the rows with the hash. That takes minutes on a large state, but reads and writes go on. Any node can be asked. The
-// error's kind is Unavailable.
+// compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. It may be called on any
+// node. The error's kind is Unavailable.
 func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
 	return c.comparer.Check(ctx, full)
 }
 
-// Scrub removes erased data from this node's files now, without waiting for Config.ScrubEvery. An erasure deletes a person's
-// record from the state, but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's
-// file, and compacts the state. A follower that lacks these entries then needs a snapshot. Writes and reads go on.
+// Scrub runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from the state,
+// but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, and compacts
+// the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
 //
-// It returns nil only if no file has the bytes. If an open snapshot still has them, the error names it, and is of kind Unavailable.
+// It returns nil only if no file still contains the erased bytes. If an open snapshot does, the error names it, and is of kind
+// Unavailable.
 //
-// When the erasure is the last entry of the log, only a leader can remove it. On another node Scrub then returns an error; the
-// next Scrub succeeds once another entry follows.
+// When the erasure is the last entry of the Raft log, only a leader can remove it. On another node Scrub then returns an error,
+// and succeeds once another entry follows.
 func (c *Cluster) Scrub(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
 
-// Space returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are refused then.
+// CheckDiskSpace returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are
+// rejected then.
 func (c *Cluster) Space() error { return c.writes.CheckSpace() }
 
-// Alive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the disk of the Raft
-// log have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is
-// done first, Alive returns the error of ctx.
+// CheckAlive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the Raft log's disk
+// have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is done
+// first, CheckAlive returns ctx's error.
 //
 // So a node is alive without a quorum, with a full or failing disk, with a wrong clock, as a replica, and while it receives a
 // snapshot or applies many entries. A restart would not help in these cases.
 func (c *Cluster) Alive(ctx context.Context) error { return c.watchdog.Alive(ctx) }
 
-// Clock returns the time on this node, and why it may be wrong.
+// ClockReport returns this node's time, and the warning if its clock is suspect.
 func (c *Cluster) Clock() wire.ClockReport {
 	return wire.ClockReport{
 		Node:  c.cfg.Name,
@@ -215,10 +217,10 @@ func (c *Cluster) Clock() wire.ClockReport {
 // entry was written with a wrong clock.
 func (c *Cluster) TimeAhead() time.Duration { return c.clocks.TimeAhead() }
 
-// ConfirmClock records an operator's confirmation that this machine's clock is right. A node that suspects its clock, for example
-// because the clock was set, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the report from
-// before the call, with the warning that is now cleared. If the clock disagrees with the majority's, this node still writes
-// nothing.
+// ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
+// example because it was stepped, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the clock
+// report from before the call, which includes the cleared warning. If the clock disagrees with the majority's, this node still
+// writes nothing.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.Clock()
 	c.clocks.Watch.Confirm()
@@ -226,9 +228,8 @@ func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	return before, c.clocks.Watch.Save()
 }
 
-// Objections returns the objections that keep the registry's transparency log from being signed. Witnesses are external servers
-// that cosign that log, and a witness objects if it has cosigned a version that the log does not extend. Only voters know of
-// objections.
+// Objections returns the witness objections that block the signing of the registry's log. A witness objects if it has cosigned a
+// checkpoint that the log does not extend. Only voters track objections.
 func (c *Cluster) Objections() []logsigner.Objection {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -238,12 +239,15 @@ func (c *Cluster) Objections() []logsigner.Objection {
 	return c.objections.Active()
 }
 
-// WitnessFailure returns why the named witness has failed the last request to cosign, or nil. Only the leader knows that.
+// WitnessFailure returns the error of the last cosigning request to the named witness, or nil. Only the leader has this
+// information.
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
-// Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
-// The errors are those of logsigner.Objections.Overrule. wire.OverruleBackups sets aside the cause of BehindBackups, on this node
-// alone. It needs no leader.
+// Overrule dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
+// the errors of logsigner.Objections.Overrule.
+//
+// The special name wire.OverruleBackups instead lifts the hold that CheckBackupHold reports. That affects only this node, and
+// needs no leader.
 func (c *Cluster) Overrule(witness string) error {
 	release, err := c.life.AcquireState()
 	if err != nil {

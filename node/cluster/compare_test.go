@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The leader compares the states by itself, so a diverged follower cannot keep serving until somebody runs a check. The
-// follower exits and does not start on these data again, while the others continue.
+// The leader compares the states periodically, so a diverged follower is found without an operator's check. The follower exits
+// and refuses to restart on the same data, while the other nodes continue.
 func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		f.createPassports(leader.cfg.Name, 3) // the first write has the index of s's foreign entry
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
@@ -66,7 +66,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			t.Errorf("restart: got %q, want a refusal that names the marker file", err)
 		}
 
-		// With an empty disk, it joins again.
+		// After its disk is wiped, the node rejoins.
 		s.wipe()
 		s.start()
 		f.mustAgree()
@@ -74,15 +74,15 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	})
 }
 
-// A leader whose state differs from that of the majority ends too.
+// A leader exits too if its state differs from the majority's.
 func TestDivergedLeaderExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
 		s.applyForeignEntry(leader)
 		all := f.createPassports(leader.cfg.Name, 3)
 		s.start()
-		testkit.Eventually(t, s.name+" exits", func() bool { // a comparison needs all answers in time
-			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
+		testkit.Eventually(t, s.name+" exits", func() bool { // retry, because a comparison may time out
+			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader, because the node may be exiting already
 				n.comparer.CompareOnce(t.Context())
 			} else {
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
@@ -101,7 +101,8 @@ func TestDivergedLeaderExits(t *testing.T) {
 	})
 }
 
-// When the states of two nodes differ, nobody can tell which is right. Both continue, and the operator is told.
+// If only two nodes are up and their states differ, there is no way to tell which is correct. Both keep running, and the operator
+// is warned.
 func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -112,7 +113,7 @@ func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 		s.start()
 		f.waitSettled()
 		f.server(third).halt()                                      // leaves one node with each state
-		testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
+		testkit.Eventually(t, "the operator is told", func() bool { // retry, because a comparison may time out
 			f.leader().comparer.CompareOnce(t.Context())
 			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 		})
@@ -133,7 +134,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 		t.Fatal(err)
 	}
 
-	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // as MessagePack has it
+	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // its MessagePack encoding
 	err := n.data.Log.Exclusively(func() error {
 		text, err := os.ReadFile(n.data.Log.Path())
 		if err != nil {
@@ -145,7 +146,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 			return err
 		}
 
-		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // free pages too
+		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // every copy, also in free pages
 			at += len(checksum) - 1
 			text[at] ^= 1
 			_, err = f.WriteAt(text[at:at+1], int64(at))
@@ -157,7 +158,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 	}
 }
 
-// An old entry that no node needs now is damaged. A full check reads it.
+// An old Raft entry that no node needs is corrupted. A full check must still read it and report the damage.
 func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -173,8 +174,8 @@ func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
 	})
 }
 
-// An entry that the leader's state applied long ago is damaged in its log. A follower that catches up needs
-// this entry. The leader exits instead of sending it.
+// An entry that the leader applied long ago is corrupted in its Raft log, and a lagging follower needs it. The leader must exit
+// instead of sending it.
 func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
@@ -199,8 +200,8 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	})
 }
 
-// readDamage overwrites the files of an open state until a read from a damaged file fails. Each try reads a
-// new row, because an older one may be in memory, or on its way to another file.
+// readDamage corrupts the files of an open state until a read fails. Each attempt reads a new row, because an older row may be
+// cached, or being compacted into another file.
 func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	t.Helper()
 	testkit.Eventually(t, "a row is read from a damaged file", func() bool {
@@ -219,8 +220,7 @@ func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	})
 }
 
-// noAutoFlush lets only the test decide when files of the state are written. So the test never damages a file
-// that is half written.
+// noAutoFlush disables the periodic flush of the state, so that a test never corrupts a half-written file.
 func noAutoFlush(c *Config) { c.FlushInterval = time.Hour }
 
 // corruptTables flushes an open state, and overwrites the rows in its files.
@@ -238,7 +238,7 @@ func (n *node) corruptTables(t *testing.T) {
 	for _, path := range tables {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // its rows are in another file by now
+			continue // compaction has deleted the file
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -246,7 +246,7 @@ func (n *node) corruptTables(t *testing.T) {
 
 		info, err := f.Stat()
 		if err == nil {
-			_, err = f.Write(make([]byte, info.Size()*4/5)) // the rows; the index after them stays
+			_, err = f.Write(make([]byte, info.Size()*4/5)) // zero the rows, but keep the index that follows them
 		}
 		if err := errors.Join(err, f.Close()); err != nil {
 			t.Fatal(err)
@@ -254,7 +254,7 @@ func (n *node) corruptTables(t *testing.T) {
 	}
 }
 
-// A follower that reads a damaged file of its state ends, and names the file. The others continue.
+// A follower that reads a damaged state file exits with an error that names the file. The other nodes continue.
 func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { noAutoFlush(c) })
@@ -271,12 +271,13 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 	})
 }
 
-// The only voter has no other node to answer in its place. With a damaged file it says that it is not ready,
-// and answers what it can.
+// A sole voter with a damaged file keeps running, because no other node can serve in its place. It reports that it is not ready,
+// and serves what it can.
 func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), noAutoFlush)
-		// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
+		// Make sure that a seal is due soon after the damage. A write just after a seal stays unsealed for a second, whereas with
+		// everything sealed, the test would wait a minute for the next seal.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {
@@ -317,9 +318,9 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
 		p, op := newPassport()
 		n.mustSubmit(t, op)
-		n.waitIdle(t) // nothing is written while the files are copied
+		n.waitIdle(t) // so that nothing is written while the files are copied
 		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // as kill -9 leaves it
+		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // the same files that kill -9 would leave
 			t.Fatal(err)
 		}
 
@@ -334,7 +335,7 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 
 		wrong := slices.Clone(op.Bytes())
 		wrong[300] ^= 1                                  // any byte of the operation would do
-		text = bytes.ReplaceAll(text, op.Bytes(), wrong) // the file may still contain earlier pages
+		text = bytes.ReplaceAll(text, op.Bytes(), wrong) // free pages may hold further copies
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}

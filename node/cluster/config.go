@@ -30,19 +30,19 @@ const (
 	// DefaultLeaseTimeout is the default of Config.LeaseTimeout, unless ElectionTimeout is shorter.
 	DefaultLeaseTimeout = 400 * time.Millisecond
 
-	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
+	// MaxContactAge is the maximum staleness at which a node still serves bounded reads.
 	MaxContactAge = registry.MaxStaleness
 
 	// MaxClockOffset is how far the clock of a node that proposes may be from the median of a majority's clocks.
 	MaxClockOffset = clock.MaxOffset
 
-	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can answer bounded reads.
+	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can serve bounded reads.
 	//
-	// A deposed leader may take two lease timeouts to notice, so a follower counts its state as at least that old. The state
-	// ages further until the follower's next report to the leader is answered. The sum must stay within MaxContactAge.
+	// A deposed leader may take two lease timeouts to notice, so a follower assumes that its state is at least that old. The
+	// state ages further until the leader replies to the follower's next report. The sum must stay within MaxContactAge.
 	MaxLeaseTimeout = (MaxContactAge - report.Interval - lateReplyMargin) / 2
 
-	// lateReplyMargin is the part of MaxContactAge that is reserved for a leader's reply that comes late.
+	// lateReplyMargin is the part of MaxContactAge that is reserved for a slow reply from the leader.
 	lateReplyMargin = 800 * time.Millisecond
 )
 
@@ -54,8 +54,8 @@ type Disk interface {
 	Probe(dir string) error
 }
 
-// Settings are the node's settings for its cluster. Their comments are the manual: see "A new setting" in ARCHITECTURE.md.
-// Only package node enforces their bounds, so that tests can use smaller values.
+// Settings are the operator's settings for a node's cluster. The manual is generated from their comments: see "A new setting" in
+// ARCHITECTURE.md. Only package node enforces their bounds, so that tests can use smaller values.
 type Settings struct {
 	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry, at least 30 s. It is
 	// removed only if at least three voters remain, and does not rejoin by itself. The default is never. Keep that if the voters
@@ -77,16 +77,16 @@ type Settings struct {
 	LogBytes int64 `default:"256MiB" min:"256KiB" setting:"size,shared" help:"Raft log retained for lagging nodes, in bytes or as 256MiB"`
 }
 
-// Config says where a node keeps its Raft log and how it takes part. A zero field means its default.
+// Config configures a node's Raft log and its membership in the cluster. A zero field selects its default.
 type Config struct {
 	Settings
 
-	// Dir holds the Raft log and a few small files. It is created if missing. Nodes must not share it. It
-	// belongs to the state that it was used with: if either is lost, wipe both.
+	// Dir holds the Raft log and a few small files. It is created if missing. Nodes must not share it. It is tied to the node's
+	// state database: if either is lost, wipe both.
 	Dir string
 
-	// Name is the node's name in the Raft configuration. It never changes. Raft knows nodes by name and not
-	// by address, so that a node may move.
+	// Name is the node's name in the Raft configuration. It never changes. Raft identifies nodes by name, so that a node's
+	// address may change.
 	Name string
 
 	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
@@ -96,75 +96,73 @@ type Config struct {
 	// and state.MaxBatchBytes, and must not exceed them.
 	BatchCommands, BatchBytes int
 
-	// ProposeTimeout is how long a submission waits for its outcome before it returns Unavailable, if its
-	// context has no earlier deadline. It bounds ReadIndex too.
+	// ProposeTimeout is how long a write waits for its outcome before it fails as Unavailable, unless its context has an earlier
+	// deadline. It also bounds ReadIndex.
 	ProposeTimeout time.Duration `default:"10s"`
 
-	// LeaseTimeout is how long a leader leads without hearing from a majority. It is at most
-	// ElectionTimeout. Above MaxLeaseTimeout, a node answers bounded reads only if it is the only voter.
-	// When the only voter starts, it waits for neither timeout.
+	// LeaseTimeout is how long a leader keeps leading without hearing from a majority. It is at most ElectionTimeout. If it
+	// exceeds MaxLeaseTimeout, only a sole voter serves bounded reads. A sole voter waits for neither timeout at startup.
 	LeaseTimeout time.Duration
 
-	// FlushInterval and FlushBytes (of applied log) bound what is replayed after a crash. The state keeps no
-	// log of its own, so entries that it had not flushed are applied again.
+	// FlushInterval and FlushBytes, the size of the entries applied since the last flush, bound the replay after a crash. The
+	// state has no write-ahead log of its own, so unflushed entries are applied again from the Raft log.
 	FlushInterval time.Duration `default:"10s"`
 	FlushBytes    int64         `default:"16MiB" setting:"size"`
 
-	// ScrubEvery turns on the periodic removal of erased data from the files. It is the shortest time between two passes over
-	// the state's tables. Younger Raft entries stay in the log, within LogBytes. 0: only Cluster.Scrub removes such data.
+	// ScrubEvery enables the periodic erasure scrub, which removes erased data from the files. It is the minimum time between two
+	// passes over the state's tables. Raft entries younger than that stay in the Raft log, within LogBytes. If it is 0, only
+	// Cluster.Scrub removes erased data.
 	ScrubEvery time.Duration
 
-	// EraseWithin is the time by which that removal is complete. It is at least three times ScrubEvery, which is its default.
+	// EraseWithin is the deadline for removing erased data from the files. Its minimum and default are three times ScrubEvery.
 	EraseWithin time.Duration
 
-	// RewriteEvery is the longest time between two passes, however large the state. It is from ScrubEvery to a third of
-	// EraseWithin, which is its default.
+	// RewriteEvery is the maximum time between two scrub passes, however large the state. It must be between ScrubEvery and a
+	// third of EraseWithin, and defaults to the latter.
 	RewriteEvery time.Duration
 
-	// LogStall is how long one write to the log may take. A leader whose disk hangs still sends heartbeats,
-	// so no other node would stand for election. If there are other voters, the node therefore stops (see
-	// Cluster.Done).
+	// LogStall is how long one write to the Raft log may take. A leader whose disk hangs still sends heartbeats, so no other node
+	// would start an election. If there are other voters, the node therefore stops after LogStall (see Cluster.Done).
 	LogStall time.Duration `default:"10s"`
 
-	// TransferStall is how long Raft may refuse writes because of a leadership transfer that does not end.
-	// After that, the node stops, because only a restart helps. Default: six times ElectionTimeout. Raft
-	// itself gives a transfer one ElectionTimeout.
+	// TransferStall is how long Raft may reject writes because of a stuck leadership transfer. After that, the node stops,
+	// because only a restart helps. Default: six times ElectionTimeout. Raft's own timeout for a transfer is one ElectionTimeout.
 	TransferStall time.Duration
 
 	// ReportWait is how long a voter may be out of contact with a majority before it counts as unable
 	// to lead. Default: ten times ElectionTimeout, and long enough for ten reports.
 	ReportWait time.Duration
 
-	// FoundingWait is how long a node that could found a cluster waits for a hello from an existing one.
-	// Default: five times ElectionTimeout, and at least 2.5 s. That covers several rounds of hellos, and
-	// a second attempt to connect.
+	// FoundingWait is how long a node waits for a hello from an existing cluster before it bootstraps a new one. Default: five
+	// times ElectionTimeout, and at least 2.5 s. That covers several rounds of hellos, and a second attempt to connect.
 	FoundingWait time.Duration
 
-	// Founded says that the registry is known to exist. A node with Net and without data then waits to be
-	// admitted, and never founds a cluster.
+	// Founded is true if the registry is known to exist. A node with Net and without data then waits to be admitted, and never
+	// bootstraps a cluster.
 	Founded bool
 
-	// FoundingRequested reports whether an operator is asking this node to found the registry. If it is not nil, the node
-	// founds one only while that is true here, or at another founding member.
+	// FoundingRequested reports whether an operator has asked this node to bootstrap the registry. If it is set, the node
+	// bootstraps only while it returns true, here or at another founding member.
 	FoundingRequested func() bool
 
-	// ListBackups returns the names of the backup files. A voter calls it at its start, and is held if its data end earlier. Unless
-	// series is empty, only the files of that series that are dated after since are needed. It may be nil.
+	// ListBackups returns the names of the backup files. A voter calls it at startup, and is put on hold if a backup is newer
+	// than its data. If series is not empty, it only needs to list the files of that series that are dated after since. It may be
+	// nil.
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
-	// Runs tells the files of a drill from those of a lost past. Without it, the node is not compared with its backups.
+	// Runs records when this node was running, to distinguish the backups of a test restore from those with lost writes. If it is
+	// nil, the node's data are not compared with its backups.
 	Runs *lastbackup.Runs
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.
 	LeaderWait time.Duration `default:"2s"`
 
-	// Net connects this node to the others. nil: this node is alone, and the only voter for as long as Net is
-	// nil.
+	// Net connects this node to the others. If it is nil, this node runs alone, as the only voter.
 	Net peerrpc.Network
 
-	// NetFault returns a cause on this machine that cuts it off from the others, such as an expired certificate. Clients see the
-	// error. It must not block. Default: there is none.
+	// NetFault returns a local fault that cuts this node off from the others, such as an expired certificate. Clients see the
+	// error. It must not block. The default returns nil.
 	NetFault func() error
 
 	// Profile describes this node for Cluster.Profiles. It may be nil.
@@ -173,19 +171,18 @@ type Config struct {
 	// Address is where the other nodes reach this node, host:port. It is needed with Net.
 	Address string
 
-	// Nodes are the founding members of the cluster. They are the same on all founders and at every start.
-	// When all founders answer and none of them has data, they begin a cluster. A node that is not a founder
-	// asks them whether it was joined. An address here takes precedence over the one in the Raft
-	// configuration.
+	// Nodes are the founding members of the cluster. They are the same on all founders and at every start. When all founders
+	// respond and none of them has data, they bootstrap a cluster. A node that is not a founder queries them to learn whether it
+	// has been added. An address here takes precedence over the one in the Raft configuration.
 	Nodes []peerrpc.Peer
 
-	// Replica says that this node never votes. It serves reads.
+	// Replica is true if this node never votes. It still serves reads.
 	Replica bool
 
 	// CompareEvery is how often a leader compares the states of all members.
 	CompareEvery time.Duration `default:"1m"`
 
-	// LogSigner signs the checkpoints of the log. nil: nothing is published while this node leads.
+	// LogSigner signs the checkpoints of the registry's log. If it is nil, nothing is published while this node leads.
 	LogSigner *logsigner.Signer
 
 	// Witnesses returns the trust file that lists the witnesses to ask for cosignatures, or nil if there are none;
@@ -194,21 +191,23 @@ type Config struct {
 	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
 
-	// MaxUnsealed ends that wait early: once so many new journal entries are waiting, the checkpoint is abandoned
-	// for the next seal. That seal adds all of them to the Merkle map, and blocks writes meanwhile.
+	// MaxUnsealed cuts QuorumWait short: once this many new log entries are unsealed, the checkpoint is abandoned in favour of
+	// the next seal. That seal adds all of them to the Merkle map, and blocks writes meanwhile.
 	MaxUnsealed uint64 `default:"8192"`
 
-	// Zone returns the version of the root zone that this node has verified, or zero, and whether that zone
-	// lists logKey. A leader logs only a zone that lists its own log's key. nil: the node follows no zone.
+	// Zone returns the root zone version that this node has verified, or zero, and whether that zone lists logKey. A leader
+	// records a zone version in the registry's log only if the zone lists that log's key. If Zone is nil, the node follows no
+	// root zone.
 	Zone func(logKey string) (v registry.ZoneVersion, admitted bool)
 
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
-	// OnWait is called with what Open is waiting for, which may have details (errtext.Private). It may be nil.
+	// OnWait is called with an error that says what Open is waiting for. The error may have private details (errtext.Private).
+	// OnWait may be nil.
 	OnWait func(what error)
 
-	onEvent func(what string) // lets tests see the sentences of the events that are logged
+	onEvent func(what string) // lets tests observe the message of each logged event
 
 	event event.Reporter // set by Open
 
@@ -276,7 +275,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// beginConfig returns the settings that a node needs before Raft runs.
+// startupConfig returns the configuration for package startup, which runs before Raft.
 func (c Config) beginConfig() startup.Config {
 	return startup.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
@@ -312,7 +311,7 @@ func (c Config) Validate() error {
 	return c.validateNodes()
 }
 
-// validateNodes checks the fields that are about other nodes.
+// validateNodes checks Address and Nodes, which matter only if Net is set.
 func (c Config) validateNodes() error {
 	if c.Net == nil {
 		return nil
@@ -328,7 +327,7 @@ func (c Config) validateNodes() error {
 	return nil
 }
 
-// CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
+// CheckNodes validates a list of founding members (Config.Nodes) for the node called name.
 func CheckNodes(nodes []peerrpc.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +

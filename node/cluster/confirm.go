@@ -20,8 +20,8 @@ type confirmReply struct {
 }
 
 // confirmLeadership returns nil if a majority of the voters is still in this leader's term. A node stores a term before it votes
-// in it, so no newer leader had been elected when the call began. A voter in an older term does not count, since it may have
-// lost its data.
+// in it, so no newer leader had been elected when the call began. A voter in an older term does not count, since it may have lost
+// its data.
 //
 // Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
 // sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
@@ -32,7 +32,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 		return nil
 	}
 
-	// Only one query to a voter is in flight at a time (termQueries). So the timeout covers an earlier query, and then ours.
+	// termQueries sends one query at a time to each voter, so the timeout must cover a query in flight as well as ours.
 	ctx, cancel := context.WithTimeout(ctx, 2*r.termQueryTimeout())
 	defer cancel()
 	replies := make(chan uint64, len(others))
@@ -95,12 +95,12 @@ func (r *reads) handleConfirm(context.Context, peerrpc.None) (confirmReply, erro
 	return confirmReply{Term: r.raft.CurrentTerm()}, nil
 }
 
-// termQueries keeps at most one query in flight to each voter. The callers that arrive meanwhile share the next query. So a
-// caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
+// termQueries batches term queries, so that at most one is in flight to each voter. Callers that arrive meanwhile share the next
+// query, so a caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
 type termQueries struct {
 	mu sync.Mutex
-	// waiting holds, by voter, the callers of the next query. A voter is in the map exactly while serve runs for it, even if
-	// its list is empty.
+	// waiting maps each voter to the callers that wait for its next query. A voter has a key, possibly with an empty list,
+	// exactly while its serve goroutine runs.
 	waiting map[string][]chan<- uint64
 	closed  bool
 	serving sync.WaitGroup
@@ -126,7 +126,7 @@ func (q *termQueries) add(name string, reply chan<- uint64, query func(name stri
 	}
 }
 
-// serve queries one voter again and again, until no caller waits.
+// serve queries one voter repeatedly, until no caller is waiting.
 func (q *termQueries) serve(name string, query func(name string) uint64) {
 	for {
 		callers := q.take(name)
@@ -141,7 +141,8 @@ func (q *termQueries) serve(name string, query func(name string) uint64) {
 	}
 }
 
-// take removes and returns the callers that wait for a voter. If there are none, it marks the voter as no longer served.
+// take removes and returns the callers that wait for a voter. If there are none, it deletes the voter's key, so that the next add
+// starts a new serve goroutine.
 func (q *termQueries) take(name string) []chan<- uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -155,7 +156,7 @@ func (q *termQueries) take(name string) []chan<- uint64 {
 	return callers
 }
 
-// close waits for the queries in flight. Afterwards, add replies 0 without a query.
+// close waits for the queries in flight. After close, add sends the term 0 to its caller at once, without querying the voter.
 func (q *termQueries) close() {
 	q.mu.Lock()
 	q.closed = true

@@ -11,16 +11,16 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// watchedNet is a Network that counts the confirm calls ("questions") that its node sends and answers. A leader
-// sends them to the voters before a linearizable read.
+// watchedNet is a Network that counts the confirm RPCs that its node sends and serves. A leader sends them to the voters before a
+// linearizable read.
 type watchedNet struct {
 	peerrpc.Network
 	mu        sync.Mutex
-	asked     map[string]int // by the name of the voter; includes open questions
+	asked     map[string]int // calls sent, by voter, including those in flight
 	open      map[string]int
-	maxOpen   int // open questions to one voter at the same time
+	maxOpen   int // the most calls that were ever in flight to one voter
 	answered  int
-	cancelled int // questions that the asking node gave up
+	cancelled int // calls that the sender cancelled
 }
 
 func (w *watchedNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
@@ -73,8 +73,7 @@ func (l *watchedLinks) Call(ctx context.Context, name, method string, request []
 	return reply, err
 }
 
-// watchNets returns a watched network for each named node, and the change of settings that makes the nodes use
-// them.
+// watchNets returns a watchedNet for each named node, and a function that installs it in the node's Config.
 func watchNets(names ...string) (nets map[string]*watchedNet, change func(name string, c *Config)) {
 	nets = make(map[string]*watchedNet)
 	for _, name := range names {
@@ -95,9 +94,9 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 		f := startCluster(t, 3, change)
 		f.waitSettled()
 		n1, w := f.makeLeader("n1"), nets["n1"]
-		f.net.cutOneWay("n3", "n1") // its answers are late
+		f.net.cutOneWay("n3", "n1") // delays n3's replies
 		reads, ctx := 0, timeoutContext(t)
-		for ; reads < 50 || !w.check(func() bool { return w.asked["n3"] > 0 }); reads++ { // n2 may be faster
+		for ; reads < 50 || !w.check(func() bool { return w.asked["n3"] > 0 }); reads++ { // n2 may confirm before n3 is called
 			if err := n1.ReadIndex(ctx); err != nil {
 				t.Fatal(err)
 			}
@@ -120,11 +119,11 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 	})
 }
 
-// A slow voter has answered a question, but the answer is still on its way. Then another leader is elected,
-// and a client begins to read through the old one. The answer arrives during this read. It says nothing about
-// the time after the election, so it must not confirm the read.
-// startDeposedLeaderWith calls its second function just before the election. p is a passport whose latest update n1
-// lacks. With the guard off, the test expects the stale read.
+// A slow voter's reply to a confirm call is still in transit when another leader is elected, and a client starts a read on the
+// old leader. The reply arrives during this read. It predates the election, so it must not confirm the read.
+//
+// startDeposedLeaderWith calls its second function just before the election. p is a passport whose latest update n1 lacks. With
+// the guard off, the test expects the stale read.
 func TestReadIndexIgnoresReplyToEarlierConfirmCall(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		nets, change := watchNets("n3")
@@ -153,7 +152,7 @@ func TestReadIndexIgnoresReplyToEarlierConfirmCall(t *testing.T) {
 	})
 }
 
-// answeredCalls returns how many questions the node has answered.
+// answeredCalls returns how many confirm calls the node has served.
 func (w *watchedNet) answeredCalls() (n int) {
 	w.update(func() { n = w.answered })
 	return n

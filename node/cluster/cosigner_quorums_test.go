@@ -15,10 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The witnesses of newTwoQuorums.
+// Indexes of the two witnesses in the group that newTwoQuorums returns.
 const ownWitness, zoneAuditor = 0, 1
 
-// newTwoQuorums returns a registry's own witness and a root zone's auditor, each of which is a quorum for its clients.
+// newTwoQuorums returns a group of two witnesses: the registry's own, and a root zone's auditor. Each alone is a quorum for the
+// clients that trust it.
 func newTwoQuorums(t *testing.T) *witnessGroup {
 	ws := newWitnessGroup(t, 2, 2)
 	key := rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))
@@ -83,7 +84,8 @@ func TestZoneOutageDoesNotDelayOwnQuorum(t *testing.T) {
 					t.Error("checkpoints without the zone's quorum are not counted")
 				}
 
-				// The zone's clients get proofs again without a write, long before the next idle seal.
+				// Once the auditor is back, the checkpoint gets its cosignature without a new write, long before the next idle
+				// seal.
 				ws.servers[zoneAuditor].Show(ws.honest[zoneAuditor])
 				ws.servers[zoneAuditor].dropRequests()
 				time.Sleep(8 * time.Second)
@@ -104,7 +106,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 			switch i {
 			case 2:
 				f.server(f.leader().cfg.Name).halt()
-			case 4: // twice its last response time is allowed too
+			case 4: // the leader waits up to twice the auditor's last response time
 				ws.delay(zoneAuditor, 9*time.Second)
 			}
 			if !ws.publishesWithQuorum(t, f.leader()) || f.leader().Status().Unwitnessed > 0 {
@@ -114,7 +116,8 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 	})
 }
 
-// If either quorum were enough, a copy of the registry could sign with one while the original signs with the other.
+// If either quorum sufficed, a cloned registry could fork the log by signing with one quorum while the original signs with the
+// other.
 func TestZoneQuorumAloneDoesNotLetNewLeaderSign(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
@@ -139,7 +142,8 @@ func TestZoneQuorumAloneDoesNotLetNewLeaderSign(t *testing.T) {
 	})
 }
 
-// The registry's own witness may have lost its data together with the nodes.
+// The registry's own witness may have lost its data together with the nodes. Only the auditor can then detect a fork, so a new
+// leader must wait for it.
 func TestSlowAuditorObjectsBeforeForkIsSigned(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)

@@ -67,14 +67,14 @@ func (ws *witnessGroup) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer.Result(), nil
 }
 
-// witnessServer answers with whatever handler it is given.
+// witnessServer serves requests with a handler that a test can replace.
 type witnessServer struct {
 	mu      sync.Mutex
 	handler http.Handler
-	drops   []func() // each ends one request
+	drops   []func() // cancel functions, one per request
 }
 
-// Show makes h answer all further requests.
+// SetHandler makes h serve all further requests.
 func (s *witnessServer) Show(h http.Handler) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,12 +112,13 @@ func (ws *witnessGroup) configure(c *Config) {
 	c.QuorumWait = time.Hour
 }
 
-// signatures counts the signed checkpoints, without the empty one.
+// signatures returns the number of signed checkpoints, excluding those of the empty log.
 func (ws *witnessGroup) signatures() int { return ws.signed.count() - ws.signed.count("\n0\n") }
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-// publishesWithQuorum writes something, waits for its checkpoint, and reports whether that has its quorum.
+// publishesWithQuorum submits a write, waits until it is published, and reports whether the checkpoint has a quorum of
+// cosignatures.
 func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 	t.Helper()
 	_, op := newPassport()
@@ -135,12 +136,12 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 		ws := newWitnessGroup(t, 5, 2)
 		ws.servers[0].Answer(neverAnswers)
 		ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
-		ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
+		ws.servers[2].Show(ws.honest[3]) // returns another witness's cosignature as its own
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		for range 2 {
 			f.createPassports(f.leader().cfg.Name, 3)
 
-			// Each signature line begins with a dash: one of the log, and two of the witnesses.
+			// Each signature line begins with a dash. Expect the log's signature and two cosignatures.
 			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint)) {
 				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
@@ -149,7 +150,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 	})
 }
 
-// While the only witness is silent, writes are accepted and checkpoints are signed, but none is published.
+// While the only witness does not respond, writes are accepted and checkpoints are signed, but none is published.
 func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -180,7 +181,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	})
 }
 
-// After QuorumWait, a checkpoint is published without its cosignatures, and the operator is told.
+// After QuorumWait, a checkpoint is published without its cosignatures, and an event is logged.
 func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -219,8 +220,8 @@ func TestChangedQuorumEndsWaitForCosignatures(t *testing.T) {
 	})
 }
 
-// A new leader signs no checkpoint until the witnesses have said what they have seen. If they know a checkpoint that its
-// log lacks, it signs none at all, because that would fork the log.
+// A new leader signs no checkpoint until the witnesses have reported their latest checkpoints. If a witness has a checkpoint that
+// the leader's log lacks, the leader signs nothing at all, because that would fork the log.
 func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -243,14 +244,14 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 			t.Errorf("got the warnings %q after the witness is back, want none", got)
 		}
 
-		// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
-		// size.
+		// Simulate the loss of all files, including the signer's own guard against forks. The log starts again under the old
+		// origin, and grows past the old size.
 		again := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
 		n = start(t, t.TempDir(), again.configure)
 		testkit.Eventually(t, "the operator is told of the loss",
 			func() bool { return again.messages.count("a checkpoint that this log lacks") > 0 })
 
-		for range 3 { // each seal follows the attempt to publish the one before
+		for range 3 { // a new seal shows that publishing the previous one was attempted
 			for range 10 {
 				_, op := newPassport()
 				n.mustSubmit(t, op)

@@ -22,26 +22,26 @@ import (
 const (
 	clientCount    = 5
 	openSubjects   = 4  // passports in use at a time
-	subjectEvents  = 60 // a passport with so many events is not used any more, which keeps judging it cheap
-	subjectUnknown = 8  // the same for unknown outcomes: each may double the cost of judging
+	subjectEvents  = 60 // a passport is retired after this many events, to keep its check cheap
+	subjectUnknown = 8  // or after this many unknown outcomes, each of which may double the cost
 	clientTimeout  = 400 * time.Millisecond
-	clientPause    = 40 * time.Millisecond // at most, between two acts
+	clientPause    = 40 * time.Millisecond // the longest pause between a client's requests
 )
 
-// subject is a passport that several clients write. All of them know its key.
+// subject is a passport that several clients write concurrently, with the history of their requests. They all share its key.
 type subject struct {
 	mu      sync.Mutex
 	trace   history.Subject
-	ops     []*registry.Operation // all that were ever signed
-	head    *registry.Operation   // the newest that a client has seen accepted; nil: none
-	indexes []uint64              // of acknowledged operations
+	ops     []*registry.Operation // every operation signed so far
+	head    *registry.Operation   // the newest operation seen to be accepted, or nil
+	indexes []uint64              // Raft indexes of acknowledged operations
 	unknown int
 }
 
-// sharedKeys returns the keys of all passports. To make new ones for each would be most of the work.
+// sharedKeys returns the keys that all passports share. Generating keys for each passport would dominate the run time.
 var sharedKeys = sync.OnceValues(func() (jws.PrivateKey, jws.Multikey) { return testkit.Key(), testkit.Key().Public().Multikey() })
 
-// sign makes an operation: a create, or an update of head. The caller holds mu.
+// sign returns a new operation: a create, or an update on top of s.head. The caller holds mu.
 func (s *subject) sign() *registry.Operation {
 	key, spare := sharedKeys()
 	c := registry.Content{Act: registry.Create, Country: "zz", Iat: time.Now().Unix(), Record: &registry.Record{
@@ -67,7 +67,7 @@ func (s *subject) sign() *registry.Operation {
 	return op
 }
 
-// next returns what a client submits: a new operation, or one of the last three again.
+// next returns the next operation to submit: a new one, or a repeat of one of the last three.
 func (s *subject) next(rng *rand.Rand) *registry.Operation {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +77,7 @@ func (s *subject) next(rng *rand.Rand) *registry.Operation {
 	return s.sign()
 }
 
-// noteAccepted notes that an operation was accepted. The caller holds mu.
+// noteAccepted advances s.head to the named operation, if that is newer. The caller holds mu.
 func (s *subject) noteAccepted(name registry.OpID) {
 	i := slices.IndexFunc(s.ops, func(op *registry.Operation) bool { return op.Name == name })
 	if i >= 0 && (s.head == nil || s.head.Seq < s.ops[i].Seq) {
@@ -139,7 +139,7 @@ func (b *passportPool) close() []*subject {
 	return all
 }
 
-// clients starts the clients. They work until stop is closed.
+// clients starts the clients. They run until stop is closed.
 func (sim *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
@@ -199,8 +199,8 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 		e.Index = r.Index
 		sim.counts.acked.Add(1)
 	case kind == registry.Unavailable:
-		// The error says that nothing was written, so no event is noted. If something was written after all,
-		// the judge finds an operation that no client submitted.
+		// The error guarantees that nothing was written, so record no event. If something was written anyway, the history check
+		// finds an operation that no client submitted.
 		return
 	default:
 		e.Outcome, e.Refusal = history.Refused, kind

@@ -34,16 +34,16 @@ type simulation struct {
 	*fleet
 	seed uint64
 	rng  *rand.Rand // used only by the goroutine that causes the faults
-	bug  bug        // what is wrong with the nodes; mostly nothing
+	bug  bug        // the seeded bug, if any
 
 	passportPool passportPool
 	ledger       history.Ledger
-	verified     []*subject // already judged
+	verified     []*subject // passports whose histories have been checked
 	begun        time.Time
 	background   sync.WaitGroup // operators' commands and extra clients
 	joining      atomic.Bool    // an operator is joining a member that was removed
 	injecting    atomic.Bool
-	crashHints   chan string  // servers at a moment at which a power failure is of interest
+	crashHints   chan string  // servers in a critical step, where a crash is a good test
 	powered      chan *server // servers whose power is back
 	counts       *counts
 
@@ -51,7 +51,7 @@ type simulation struct {
 	detected []history.Violation
 }
 
-// counts says how often each thing happened in one or more simulations.
+// counts holds the statistics of one or more simulations.
 type counts struct {
 	crashes, installs, cuts, wipes, removals, transfers, gaveUp, rounds atomic.Uint64
 	acked, unknown, refused, reads, subjects, undecided                 atomic.Uint64
@@ -64,10 +64,10 @@ func (c *counts) String() string {
 		c.acked.Load(), c.unknown.Load(), c.refused.Load(), c.reads.Load(), c.subjects.Load(), c.undecided.Load())
 }
 
-// bug is a guard that the nodes of a simulation lack.
+// bug is a seeded bug: a safety check that is disabled on all nodes of a simulation.
 type bug struct {
-	change   func(*Config) // takes the guard out; nil: the nodes lack none
-	unsynced bool          // a power failure loses the last appends to the log
+	change   func(*Config) // disables the check; may be nil
+	unsynced bool          // if set, a power failure loses the last appends to the Raft log
 }
 
 // runSimulation runs one simulation in virtual time. It returns the violations and the fleet's log.
@@ -106,7 +106,8 @@ func (sim *simulation) configure(_ string, c *Config) {
 	}
 }
 
-// onNodeExit judges why a node has exited by itself, and reports whether it is opened again.
+// onNodeExit is called when a node exits by itself. It records a violation if the cause is unexpected, and reports whether to
+// reopen the node.
 func (sim *simulation) onNodeExit(s *server, why error) bool {
 	switch {
 	case errors.Is(why, fsm.ErrReplaced):
@@ -165,8 +166,8 @@ func (sim *simulation) run(rounds int) {
 	}
 }
 
-// within calls do until it returns nil. If that takes longer than d, it records that the cluster does not
-// recover.
+// within retries do until it returns nil, and reports whether it did. If that takes longer than d, it records a NoRecovery
+// violation.
 func (sim *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {
@@ -188,7 +189,7 @@ func (sim *simulation) within(d time.Duration, what string, do func() error) boo
 // recoveryTimeout is how long a cluster may take to recover after the faults have stopped.
 const recoveryTimeout = 45 * time.Second
 
-// bootstrap founds the cluster, sometimes with power failures meanwhile.
+// bootstrap starts a new cluster, sometimes with power failures during the startup.
 func (sim *simulation) bootstrap() {
 	for _, srv := range sim.servers {
 		srv.start()
@@ -212,7 +213,7 @@ func (sim *simulation) bootstrap() {
 	sim.within(recoveryTimeout, "all nodes are members", sim.joinAll)
 }
 
-// anyLeader returns a node that believes that it leads; nil if there is none.
+// anyLeader returns a node that considers itself the leader, or nil.
 func (sim *simulation) anyLeader() *node {
 	for _, srv := range sim.servers {
 		if l := srv.node(); l != nil && l.leadership.Leading() != nil {
@@ -249,8 +250,7 @@ func (sim *simulation) joinAll() error {
 	return nil
 }
 
-// heal gives all servers power and waits until all nodes are members. Sometimes it also waits until all
-// founders vote.
+// heal starts all servers and waits until all nodes are members. Sometimes it also waits until all founders vote.
 func (sim *simulation) heal() {
 	for _, srv := range sim.servers {
 		srv.start()
@@ -267,7 +267,7 @@ func (sim *simulation) heal() {
 	}
 }
 
-// waitForEqualStates waits until all nodes have the same state at one index, which comes after all acknowledged writes.
+// waitForEqualStates waits until all nodes have the same state at an index that covers all acknowledged writes.
 func (sim *simulation) waitForEqualStates(asked *server) {
 	sim.within(recoveryTimeout, "all states are equal", func() error {
 		l := asked.node()
@@ -289,14 +289,14 @@ func (sim *simulation) waitForEqualStates(asked *server) {
 		}
 
 		if !report.Equal || len(report.Nodes) != len(sim.servers) {
-			_ = sim.joinAll() // a removal whose outcome was unknown may have happened since
+			_ = sim.joinAll() // a removal with an unknown outcome may have taken effect late
 			return fmt.Errorf("%+v", report)
 		}
 		return nil
 	})
 }
 
-// checkHistories compares what clients were told in this round with the model, and with the state of every node.
+// checkHistories checks the responses that clients got in this round against the model, and against every node's state.
 func (sim *simulation) checkHistories() {
 	if len(sim.violations()) > 0 {
 		return
@@ -331,8 +331,8 @@ func formatEvents(s *history.Subject) string {
 	return b.String()
 }
 
-// inspect looks for every acknowledged operation on every node. For the judge, it notes what each node shows,
-// as if a client had read it.
+// inspect checks that every node has every acknowledged operation. It also adds each node's current record to the history, as a
+// linearizable read.
 func (sim *simulation) inspect(all []*subject) {
 	for _, srv := range sim.servers {
 		l := srv.node()
@@ -379,14 +379,15 @@ func (sim *simulation) inspect(all []*subject) {
 	}
 }
 
-// A cluster loses its power, links, disks and members, again and again, while clients use it.
+// The cluster must stay linearizable under repeated power failures, link faults, disk losses and member removals, while clients
+// use it.
 func TestCrashCluster(t *testing.T) {
 	t.Parallel()
 	crashCluster(t, *wantedSeed, *wantedCrashes)
 }
 
-// crashCluster runs simulations, from a seed on, until there were enough power failures. A seed gives the same choices,
-// but the order of goroutines and Raft's time-outs differ from run to run.
+// crashCluster runs simulations with consecutive seeds, starting at seed, until the given number of power failures has occurred.
+// A seed fixes the random choices, but goroutine scheduling and Raft's timeouts differ from run to run.
 func crashCluster(t *testing.T, seed, crashes uint64) {
 	var total counts
 	exercised := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }

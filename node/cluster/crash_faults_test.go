@@ -53,13 +53,13 @@ func (sim *simulation) injectFaults(d time.Duration) {
 	}
 
 	sim.injecting.Store(false)
-	synctest.Wait() // onRPC may be about to harm a link
+	synctest.Wait() // onRPC may be about to cut a link
 	sim.log.note("the faults stop")
 	sim.net.clearFaults()
 }
 
-// pause waits for a random time of up to the given number of milliseconds. A server that calls hintCrash meanwhile
-// loses its power in two of three cases.
+// pause waits for a random time of up to the given number of milliseconds. Meanwhile it restarts the servers whose downtime is
+// over, and crashes a server that hintCrash names in two of three cases.
 func (sim *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(sim.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {
@@ -85,8 +85,8 @@ func (sim *simulation) hintCrash(name string) {
 	}
 }
 
-// onRPC causes faults when a node sends its snapshot or hands over leadership. It does nothing after injectFaults,
-// when nodes that are stopped hand over too.
+// onRPC injects faults when a node sends a snapshot or transfers leadership. It does nothing outside injectFaults, because nodes
+// also transfer leadership at their final shutdown.
 func (sim *simulation) onRPC(from, to, rpc string) error {
 	if !sim.injecting.Load() {
 		return nil
@@ -99,8 +99,8 @@ func (sim *simulation) onRPC(from, to, rpc string) error {
 		case 0:
 			sim.cutIncoming(from)
 		case 1:
-			// The node does not learn of the new leader, but the others do not wait for it. While its lease
-			// lasts, two nodes believe that they lead, and clients write through one of them.
+			// Block only the Raft messages to the old leader, so that it does not learn of its successor. While its lease lasts,
+			// two nodes consider themselves the leader, and clients write through one of them.
 			sim.net.holdRaft("*", from)
 			sim.counts.cuts.Add(1)
 		}
@@ -147,7 +147,7 @@ func (sim *simulation) crash(srv *server) {
 	}
 }
 
-// loseLastAppends deletes from the log of a stopped node what a kernel had not yet written back.
+// loseLastAppends deletes a stopped node's most recent Raft entries, which the kernel would not have written back without fsync.
 func (sim *simulation) loseLastAppends(srv *server) {
 	log, err := openQuickLog(filepath.Join(srv.dir, "raft", raftlog.FileName))
 	if err != nil {
@@ -162,7 +162,7 @@ func (sim *simulation) loseLastAppends(srv *server) {
 	}
 }
 
-// crashAndRestart takes the power of servers, and gives it back after a while.
+// crashAndRestart cuts the servers' power, and restores it after a random downtime.
 func (sim *simulation) crashAndRestart(servers ...*server) {
 	for _, srv := range servers {
 		sim.crash(srv)
@@ -213,17 +213,17 @@ func (sim *simulation) cutSomeLogs() {
 		sim.background.Go(func() {
 			n.use(func() {
 				if flush {
-					_ = n.st.Flush() // fails only if the disk does, and is then tried again
+					_ = n.st.Flush() // fails only on a disk error; a later flush retries
 					return
 				}
-				_ = n.cutLog(keep) // fails if there is nothing new, or the node has just ended
+				_ = n.cutLog(keep) // fails if there is nothing to cut, or the node has just exited
 			})
 		})
 	}
 }
 
-// forceSnapshotInstall keeps a node down until the others have deleted the entries that it lacks. It then needs a whole
-// state.
+// forceSnapshotInstall keeps a node down until the others have compacted away the entries that it lacks, so that it needs a
+// snapshot.
 func (sim *simulation) forceSnapshotInstall() {
 	srv := sim.anyServer()
 	sim.crash(srv)
@@ -261,7 +261,7 @@ func (sim *simulation) transfer() {
 		n.use(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			defer cancel()
-			_ = n.TransferLeadership(ctx, to.name) // may fail: the cluster must survive both
+			_ = n.TransferLeadership(ctx, to.name) // the cluster must survive whether or not this succeeds
 		})
 	})
 	sim.raceOldAndNewLeader(sim.server(n.cfg.Name), to)
@@ -284,8 +284,8 @@ func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 	}
 }
 
-// hasThreeVoters reports whether three voters are up and each of them knows of three voters. Then a disk may be
-// lost, since two nodes hold every acknowledged write.
+// hasThreeVoters reports whether three voters are up and each has three voters in its configuration. Only then is it safe to wipe
+// a disk, since two nodes hold every acknowledged write.
 func (sim *simulation) hasThreeVoters() bool {
 	for _, srv := range sim.others(nil) {
 		n := srv.node()
@@ -296,8 +296,8 @@ func (sim *simulation) hasThreeVoters() bool {
 	return true
 }
 
-// replaceDisk gives a voter empty disks, while one of the others lags and the third cannot be reached. The
-// node that lags must not be elected by the vote of the node that has lost everything.
+// replaceDisk wipes a voter's disks, while a second voter lags and the third is unreachable. The wiped node's vote must not elect
+// the lagging node.
 func (sim *simulation) replaceDisk() {
 	if sim.joining.Load() || !sim.hasThreeVoters() {
 		return
@@ -322,13 +322,13 @@ func (sim *simulation) replaceDisk() {
 	sim.net.reconnect(others[1].name, "*")
 }
 
-// wipe takes the power of a server and gives it empty disks.
+// wipe crashes a server and erases its disks.
 func (sim *simulation) wipe(srv *server) {
 	sim.crash(srv)
 	srv.wipe()
 }
 
-// removeMember removes a node from the cluster, gives it empty disks and lets it join again.
+// removeMember removes a node from the cluster, wipes its disks and joins it again.
 func (sim *simulation) removeMember() {
 	srv := sim.servers[sim.rng.IntN(len(sim.servers))]
 	n := sim.anyLeader()

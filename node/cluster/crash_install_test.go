@@ -10,9 +10,8 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// A deposed leader has since received entries of a newer term. Its replication may still send its snapshot, in
-// its own old term. A node that installed this state would never have stored the newer term, and would refuse
-// to start again.
+// A deposed leader may apply entries of a newer term, and then still send a snapshot under its old term. A node that installed
+// this snapshot would have a state with a newer term than it has stored, and would refuse to restart.
 func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -47,7 +46,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex
 
-		// The settings are built each time a node is opened. Installing a snapshot reopens the node, so this counts
+		// This callback runs each time a node is opened. Installing a snapshot reopens the node, so the count reveals the
 		// installs.
 		opened := map[string]int{}
 		f := startCluster(t, 3, func(name string, _ *Config) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The power fails. Unlike after a kill, what the state wrote and did not sync is lost, wholly or in part.
+// Unlike kill -9, a power failure loses some or all of the data that the state wrote but did not sync.
 func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir, disk := t.TempDir(), vfs.NewCrashableMem()
@@ -59,8 +59,8 @@ func startOnDisk(t *testing.T, dir string, disk vfs.FS) *node {
 	return n
 }
 
-// writeUntilPowerFails creates passports in parallel and calls fail meanwhile. It returns the passports that
-// were acknowledged before.
+// writeUntilPowerFails creates passports in parallel, and calls fail while the writes are running. It returns the passports that
+// were acknowledged before that call.
 func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*passport) {
 	t.Helper()
 	var mu sync.Mutex
@@ -89,7 +89,7 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 		})
 	}
 
-	wg.Go(func() { // flushes the state and truncates the log all the time
+	wg.Go(func() { // continually flushes the state and truncates the Raft log
 		for {
 			select {
 			case <-stop:

@@ -63,8 +63,7 @@ func fillDisk(t *testing.T, dir string, left uint64) func() {
 	}
 }
 
-// writeUntilRefused lets several writers submit until each was refused once. It returns the acknowledged
-// passports.
+// writeUntilRefused runs several writers until each gets an error. It returns the acknowledged passports.
 func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 	t.Helper()
 	var mu sync.Mutex
@@ -90,8 +89,7 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 	return acknowledged
 }
 
-// mustRecover requires that the node accepts writes again, and has all acknowledged passports before and after a
-// restart.
+// mustRecover checks that the node accepts writes again, and has all acknowledged passports before and after a restart.
 func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 	t.Helper()
 	p, op := newPassport()
@@ -114,7 +112,7 @@ func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 	n.mustHaveNoLogGap(t)
 }
 
-// The disk of the log, or of log and state, is filled up three times.
+// The test fills the disk three times. The disk holds either the Raft log alone, or both the Raft log and the state.
 func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 	t.Parallel()
 	for _, what := range []string{"log", "log and state"} {
@@ -161,7 +159,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 		})
 
 		freeSpace := fillDisk(t, dir, 64<<20)
-		time.Sleep(2 * time.Second) // the node measures free space only now and then
+		time.Sleep(2 * time.Second) // the node measures free space only periodically
 		acknowledged := n.writeUntilRefused(t)
 		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
@@ -176,7 +174,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 	})
 }
 
-// Raft panics when its term cannot be saved. So saving it waits for space.
+// Raft panics if it cannot save its term, so the stable store waits for disk space instead of returning an error.
 func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := smallDisk(t, "4m")
@@ -260,7 +258,7 @@ func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 	})
 }
 
-// A node that has nothing to write also notices that its disk hangs.
+// An idle node, which writes nothing, must also detect that its disk hangs.
 func TestLivenessBlocksWhileIdleDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
 	n := start(t, t.TempDir(), onRealDisk)
@@ -283,7 +281,7 @@ func TestLivenessBlocksWhileIdleDiskHangs(t *testing.T) {
 	})
 }
 
-// The log of production has no page that a power failure would lose when a write is acknowledged.
+// With production settings, the Raft log's file has no unsynced pages once a write is acknowledged.
 func TestAcknowledgedWriteIsSynced(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		unsyncedPages := func(change func(*Config)) uint64 {

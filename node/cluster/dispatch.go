@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// dispatch routes a call from another node to its handler. The network has verified the caller's name, from.
+// dispatch routes an RPC from another node to its handler. from is the caller's name, which the network has authenticated.
 //
-// A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the
-// request or encode the reply.
+// A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the request
+// or encode the reply.
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
 	// a client whose write it forwarded, and that client should retry at another node.
@@ -82,7 +82,8 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, peerrpc.UnknownMethod(method)
 }
 
-// handleHello answers a hello. An unlisted former member learns only that it was left behind.
+// handleHello handles the hello RPC, with which nodes discover each other. An unlisted former member learns only that a recovery
+// dropped it.
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplit(from, request)
 	if c.isUnlistedFormerMember(from) {
@@ -98,7 +99,7 @@ func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startu
 	return reply, err
 }
 
-// isUnlistedFormerMember reports whether the named node may connect only because a recovery left it behind.
+// isUnlistedFormerMember reports whether a recovery dropped the named node, and this node does not otherwise know it.
 func (c *Cluster) isUnlistedFormerMember(name string) bool {
 	return !c.others.Knows(name) && c.others.RecoveryWithout(name) != nil
 }
@@ -107,11 +108,11 @@ func (c *Cluster) isUnlistedFormerMember(name string) bool {
 func (c *Cluster) mayCall(from, method string) bool {
 	switch method {
 	case peerrpc.MethodHello:
-		return true // with this a node finds the cluster
+		return true // any node needs hello to discover the cluster
 	case peerrpc.MethodAdmit:
-		return !c.isUnlistedFormerMember(from) // a node learns here that an operator has to join it
+		return !c.isUnlistedFormerMember(from) // the reply tells a new node that an operator must add it
 	case peerrpc.MethodConfirm, peerrpc.MethodOffer:
-		return c.others.Trusts(from) // from a leader, which this node's configuration may not name yet
+		return c.others.Trusts(from) // the caller may be a leader that is not yet in this node's configuration
 	}
 	return startup.IsMember(c.raft.Members(), from)
 }

@@ -2,7 +2,7 @@
 // the Raft log, proposes submitted writes, forwards what only the leader can do, and says whether a read is fresh enough. A
 // node works alone, or with others over a Network.
 //
-// Open (start.go) starts a node, after package node/startup has founded or joined a cluster and checked the data. Cluster
+// Open (start.go) starts a node, after package node/startup has bootstrapped or joined a cluster and checked the data. Cluster
 // (cluster.go) is the facade of the running node, and parts.go connects its parts.
 //
 // A write passes through these files:
@@ -14,11 +14,11 @@
 // A read passes through these:
 //
 //	reads.go       linearizable reads: waits for the read index, for which confirm.go asks a majority
-//	freshness.go   bounded reads: knows how old the state is, which follower.go and report.go keep up to date
+//	freshness.go   bounded reads: tracks the state's staleness, with input from follower.go and report.go
 //
 // Calls from other nodes arrive in dispatch.go. All background work is in the packages below internal/: health, handover,
 // membership, publish, maintenance and transport, which build on lifecycle and report.
 //
-// DESIGN.md beside this file has the rights of these packages, the rules that keep a crash from losing anything, and the known
-// hazards of the Raft library with their guards. Start reading at Cluster.
+// DESIGN.md beside this file has the responsibilities of these packages, the rules that keep a crash from losing anything, and
+// the known hazards of the Raft library with their guards. Start reading at Cluster.
 package cluster

@@ -10,8 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A member runs, and a second node of its name asks to be admitted without data. That must not cost the
-// member its vote.
+// While a member is running, a second node with the same name and no data requests admission. That must not demote the member.
 func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -19,7 +18,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 
-		// Admit is what the leader runs when a node without data asks to take part.
+		// The leader calls Admit when a node without data requests admission.
 		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}
@@ -30,7 +29,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 			}
 		}
 
-		// The node itself is admitted when it has lost its data.
+		// The real member is admitted after it has lost its data.
 		f.server(name).halt()
 		f.server(name).wipe()
 		f.server(name).start()

@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// failover is a cluster that is about to lose its leader. The seed chooses the network's latency, the roles and the moment.
-// Raft's own timers differ from run to run.
+// failover is a cluster that is about to lose its leader. The seed determines the network latency, which node leads, and when it
+// fails. Raft's own timers differ from run to run.
 type failover struct {
 	*fleet
 	random  *rand.Rand
 	latency time.Duration
-	old     *node    // the leader
-	term    uint64   // of that leader
+	old     *node    // the leader that is about to fail
+	term    uint64   // the old leader's term
 	others  []string // its followers, in random order
 
 	mu       sync.Mutex
-	preVotes map[string]time.Time // when each node first asked for a pre-vote
+	preVotes map[string]time.Time // when each node first requested a pre-vote
 }
 
 // forSeeds runs test once for each seed, on a new cluster.
@@ -45,7 +45,7 @@ func forSeeds(t *testing.T, seeds, voters int, change func(name string, c *Confi
 	}
 }
 
-// settleOn notes the roles under a leader, and lets a random time pass.
+// settleOn waits for a random time, and then records leader as the old leader, with its term and its followers.
 func (f *failover) settleOn(leader *node) {
 	time.Sleep(time.Duration(f.random.Int64N(int64(time.Second))))
 	f.old = leader
@@ -67,20 +67,20 @@ func (f *failover) recordPreVote(from, _, rpc string) error {
 	return nil
 }
 
-// firstPreVote returns when a node first asked for a pre-vote, or the zero time.
+// firstPreVote returns when a node first requested a pre-vote, or the zero time.
 func (f *failover) firstPreVote(name string) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.preVotes[name]
 }
 
-// leaveBehind commits a write that does not reach one follower.
+// leaveBehind commits a write that does not reach the named follower.
 func (f *failover) leaveBehind(name string) {
 	f.net.holdRaft(f.old.cfg.Name, name)
 	f.createPassports(f.old.cfg.Name, 1)
 }
 
-// kill ends the leader's process, and returns its successor and the time until the election was won.
+// kill crashes the leader, and returns its successor and the time until the election was won.
 func (f *failover) kill() (*node, time.Duration) {
 	f.net.crash(f.old.cfg.Name)
 	return f.awaitSuccessor()
@@ -102,12 +102,12 @@ func (f *failover) awaitSuccessor() (*node, time.Duration) {
 // electionTime is the longest time from a pre-vote that can succeed to the end of the election.
 func (f *failover) electionTime() time.Duration { return 10*time.Millisecond + 14*f.latency }
 
-// earlyLimit is the longest time from the leader's end to the end of an early election.
+// earlyLimit is the longest time from the leader's crash to the end of an early election.
 func (f *failover) earlyLimit() time.Duration {
 	return DefaultLeaseTimeout + tickInterval + f.electionTime()
 }
 
-// mustWinFirstElection fails the test if the vote was split, which takes another term.
+// mustWinFirstElection fails the test unless winner was elected in the very next term, without a split vote.
 func (f *failover) mustWinFirstElection(winner *node) {
 	f.t.Helper()
 	if got := winner.raft.CurrentTerm(); got != f.term+1 {
@@ -115,7 +115,7 @@ func (f *failover) mustWinFirstElection(winner *node) {
 	}
 }
 
-// mustNotAskBefore fails the test if a follower has asked for a pre-vote less than wait after the given moment.
+// mustNotAskBefore fails the test if the named follower requested a pre-vote earlier than since plus wait.
 func (f *failover) mustNotAskBefore(name string, since time.Time, wait time.Duration) {
 	f.t.Helper()
 	if at := f.firstPreVote(name); !at.IsZero() && at.Sub(since) < wait {
@@ -132,7 +132,8 @@ func (f *failover) lastContacts() map[string]time.Time {
 	return contacts
 }
 
-// When the leader's process is gone, one election right after the lease finds a successor, whichever follower has the longer log.
+// When the leader's process dies, a single election right after its lease expires yields a successor, whichever follower has the
+// longer Raft log.
 func TestEarlyElectionFollowsLease(t *testing.T) {
 	forSeeds(t, 32, 3, nil, func(t *testing.T, f *failover) {
 		switch f.random.IntN(3) {
@@ -187,7 +188,8 @@ func TestEarlyElectionSparesSilentLeader(t *testing.T) {
 	})
 }
 
-// A follower that alone is refused by the leader gets no pre-vote from the other one.
+// If only one follower's connections to the leader are refused, the other follower denies its pre-vote, and the term does not
+// change.
 func TestEarlyElectionNeedsMajority(t *testing.T) {
 	forSeeds(t, 4, 3, nil, func(t *testing.T, f *failover) {
 		f.net.change(f.others[0], f.old.cfg.Name, func(l *link) { l.rejects = true })
@@ -204,7 +206,8 @@ func TestEarlyElectionNeedsMajority(t *testing.T) {
 	})
 }
 
-// A firewall resets and refuses the connections of a running leader, several times and for any length of time.
+// A firewall resets and refuses the connections of a running leader, for outages of various lengths. Each outage may cause at
+// most one leader change.
 func TestEarlyElectionReplacesLiveLeaderOnce(t *testing.T) {
 	forSeeds(t, 8, 3, nil, func(t *testing.T, f *failover) {
 		for _, least := range []time.Duration{0, 300 * time.Millisecond, time.Second} {
@@ -229,8 +232,8 @@ func TestEarlyElectionReplacesLiveLeaderOnce(t *testing.T) {
 	})
 }
 
-// A leader that still believes that it leads after an early election serves no stale read. n1 has a long lease, like a leader
-// that notices late that its lease is over.
+// A leader that is unaware of being deposed by an early election must not serve stale reads. n1 has a long lease, to simulate a
+// leader that notices its lease's expiry late.
 func TestEarlyElectionAllowsNoStaleRead(t *testing.T) {
 	longLease := func(name string, c *Config) {
 		if name == "n1" {
@@ -266,9 +269,10 @@ func TestEarlyElectionAllowsNoStaleRead(t *testing.T) {
 	})
 }
 
-// An unhealthy follower votes in an early election. It stands only after its usual delay, even if no other node can win.
+// An unhealthy follower votes in an early election. It becomes a candidate only after its usual delay, even if no other node can
+// win.
 func TestEarlyElectionHoldsBackUnhealthyNode(t *testing.T) {
-	var hosts sync.Map // by the node's directory
+	var hosts sync.Map // *host, by the node's directory
 	onHost := func(_ string, c *Config) {
 		h := new(host)
 		hosts.Store(c.Dir, h)
@@ -296,8 +300,8 @@ func TestEarlyElectionHoldsBackUnhealthyNode(t *testing.T) {
 	})
 }
 
-// A node of release 0.21.0 ignores refused connections, and grants no pre-vote before Raft's own timeout. No release can elect a
-// leader before that moment, and the election must not end later than one round after it.
+// A node of release 0.21.0 ignores refused connections, and grants no pre-vote before Raft's own timeout. With such a follower,
+// no leader can be elected before that timeout, but the election must end within one round after it.
 func TestEarlyElectionBesideOlderRelease(t *testing.T) {
 	forSeeds(t, 24, 3, nil, func(t *testing.T, f *failover) {
 		older := f.others[0]

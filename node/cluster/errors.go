@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrForgot is the error of a Cluster that stopped because its data directory was replaced by an older copy, so that the node has
-// forgotten entries that it acknowledged. The caller closes the Cluster and its Store, and opens both again at once. The leader
-// then readmits the node, and sends it what it lacks.
+// ErrRolledBack is the error of a Cluster that stopped because its data directory was replaced by an older copy, so that the node
+// has lost entries that it acknowledged. The caller closes the Cluster and its Store, and reopens both at once. The leader then
+// readmits the node, and sends it the missing entries.
 var ErrForgot = membership.ErrRolledBack
 
 // errOutcomeUnknown is the error of a write that may or may not be applied.
@@ -25,7 +25,7 @@ var errOutcomeUnknown = &registry.Error{
 	Cause:      cause.OutcomeUnknown,
 }
 
-// errCutOff is the error of a node that finds no leader because of a fault of its own network, which follows in the text.
+// errCutOff is the error of a node that finds no leader because of a local network fault. Callers append the fault to its text.
 var errCutOff = cause.NoLeader.Attach(peerrpc.Unavailable("nothing was written, ask another node"))
 
 // outcomeUnknownBecause adds a reason to errOutcomeUnknown. The reason comes first, so that its RetryAfter applies.
@@ -33,7 +33,7 @@ func outcomeUnknownBecause(reason error) error {
 	return cause.OutcomeUnknown.Errorf("%w; %w", reason, errOutcomeUnknown)
 }
 
-// diskError returns the error for a client when this node's files cannot be written for the given reason.
+// diskError converts the reason why this node cannot write its files into an error for clients.
 func diskError(reason error) error {
 	err := &registry.Error{
 		Kind:       registry.Unavailable,

@@ -1,7 +1,8 @@
 package cluster
 
 // This file has the steps between winning an election and accepting the first write. The new leader checks its clock, because
-// that clock dates every entry, and applies an entry of its own term. A new or restored registry needs one more entry each.
+// that clock dates every entry, and applies an entry of its own term. In a new registry it also raises the cluster version, and
+// in a restored one it begins a new timeline.
 
 import (
 	"context"
@@ -41,11 +42,12 @@ func (l *leadership) run() {
 func (l *leadership) retryNow() {
 	select {
 	case l.retry <- struct{}{}:
-	default: // a retry is due already
+	default: // a retry is already pending
 	}
 }
 
-// establish starts a leader term, in which this node may propose. If a step fails, it returns without one.
+// establish prepares a newly elected leader to propose, and then sets l.current. If a step fails, it returns early, and run
+// retries.
 func (l *leadership) establish() {
 	term := l.raft.CurrentTerm()
 	if !l.awaitClockAgreement(term) {
@@ -76,8 +78,8 @@ func (l *leadership) establish() {
 	l.self.UpdateSoleVoter(l.hasLed.Load())
 }
 
-// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right. While it is
-// not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
+// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is correct. With a
+// wrong clock, this node proposes nothing, and handover.StepDown looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
 		if l.clocks.Warning(health.AsLeader) != nil { // a local sign of a wrong clock, such as a step
@@ -117,7 +119,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap between two rounds is a process pause, and counts only in part
+		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap is a process pause, and adds only maxGap to the wait
 		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}
@@ -159,11 +161,10 @@ func (l *leadership) allSupportMaxClusterVersion() bool {
 	return true
 }
 
-// beginTimeline starts a new timeline of the journal, if this node was restored or recovered and none has started since.
+// beginTimeline starts a new timeline, if this node was restored or recovered and none has started since.
 //
-// The journal is the numbered list of all accepted writes, which clients follow. A restore loses its end, so new writes reuse
-// the positions of lost ones. Its epoch lets clients tell the two apart, so it has to change
-// before the first write.
+// A restore loses the end of the registry's log, so new writes reuse the positions of lost ones. Clients that follow the log
+// distinguish them by the timeline number, so that number must change before the first write.
 func (l *leadership) beginTimeline(ctx context.Context) error {
 	const versionWithTimelines = 2 // the first cluster version that has timelines
 	if l.data.State.ClusterVersion() < versionWithTimelines {

@@ -23,11 +23,10 @@ import (
 // tickInterval is how often the follower loop runs. Other short polls use it too.
 const tickInterval = 25 * time.Millisecond
 
-// follower is the loop that keeps this node in step with the cluster. It runs on every node, the leader included.
+// follower is the loop that keeps this node in sync with the cluster. It runs on every node, the leader included.
 //
-// Its main job is to renew freshness: the knowledge of how old this node's state is at most, which reads with bounded staleness
-// rely on. Every report.Interval, a follower reports to its leader and learns the commit index (report.go), and a leader has a
-// majority confirm that it still leads.
+// Its main job is to renew freshness, the upper bound on this node's staleness that bounded reads rely on. Every report.Interval,
+// a follower reports to its leader and learns the commit index (report.go), and a leader confirms its leadership with a majority.
 type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
@@ -49,17 +48,17 @@ type follower struct {
 	retention    *maintenance.Retention
 	recent       *transport.RecentMembers
 
-	pauses        atomic.Uint64 // Status.Pauses
-	leaderChanges atomic.Uint64 // Status.LeaderChanges
+	pauses        atomic.Uint64 // reported as Status.Pauses
+	leaderChanges atomic.Uint64 // reported as Status.LeaderChanges
 
 	renewing atomic.Bool    // a renewal is in flight
-	renewals sync.WaitGroup // its goroutine
+	renewals sync.WaitGroup // waits for the renewal goroutine
 
 	// Only the goroutine of run uses these fields.
 	lastTick    *health.Instant // nil before the first tick
 	lastLeader  knownLeader
 	renewedAt   health.Instant // when the last renewal began
-	renewedWith string         // the leader at that time
+	renewedWith string         // the leader at the last renewal
 }
 
 // run ticks until the node closes.
@@ -68,7 +67,7 @@ func (f *follower) run() {
 	f.life.Repeat(tickInterval, f.tick)
 }
 
-// tick is one round of the loop. It must not wait for other nodes, or countPause would take that wait for a process pause.
+// tick is one round of the loop. It must not wait for other nodes, or countPause would mistake that wait for a process pause.
 func (f *follower) tick() {
 	now := f.clocks.Instant()
 	f.countPause(now)
@@ -102,7 +101,7 @@ func (f *follower) recordLeader(name string, term uint64) {
 	}
 }
 
-// countPause counts a process pause of a leader, which shows as a long gap between two ticks.
+// countPause increments f.pauses if this node leads and its process was paused, which shows as a long gap between two ticks.
 func (f *follower) countPause(now health.Instant) {
 	maxGap := max(f.cfg.LeaseTimeout/2, 4*tickInterval)
 	paused := f.lastTick != nil && now.Since(*f.lastTick) > maxGap
@@ -156,8 +155,8 @@ type knownLeader struct {
 	term uint64
 }
 
-// changed both updates k and compares: it stores the current leader and term, and reports whether they differ from the
-// previous ones. The first leader is not a change, and neither is a time without a leader.
+// changed stores the current leader and term in k, and reports whether they differ from the previous ones. It returns false for
+// the first leader, and ignores an empty name.
 func (k *knownLeader) changed(name string, term uint64) bool {
 	current := knownLeader{name: name, term: term}
 	if name == "" || current == *k {

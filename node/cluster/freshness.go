@@ -17,30 +17,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// freshness knows how old this node's state is, and so whether the node may serve reads with bounded staleness. The follower
-// loop (follower.go) keeps it up to date. It is safe for concurrent use.
+// freshness tracks how stale this node's state may be, and so decides whether the node may serve bounded reads. The follower loop
+// (follower.go) updates it. It is safe for concurrent use.
 type freshness struct {
 	life   *lifecycle.Lifetime
 	clocks *health.Clocks
 	self   *membership.Self
 
-	// Everything that the cluster acknowledged before asOf is in the state. nil: no such moment is known yet.
+	// The state includes everything that the cluster acknowledged before asOf. It is nil until such a time is known.
 	asOf atomic.Pointer[health.Instant]
 
-	// The commit points that this node has heard of and not reached, or nil. It keeps an earlier one as its target, because a
-	// busy node may never reach the latest.
+	// mu guards target and latest: two commit points that this node has not applied yet, or nil. The older one is kept as target,
+	// because a busy node may never catch up with the latest.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
-	behind         atomic.Bool // there is a target; may be read without mu
+	behind         atomic.Bool // mirrors target != nil; may be read without mu
 }
 
-// commitPoint is what a follower learns from its leader: at this time, the commit index was at most this.
+// commitPoint is what a follower learns from its leader: at the time asOf, the commit index was at most index.
 type commitPoint struct {
 	asOf  health.Instant
 	index uint64
 }
 
-// staleness returns the age of the state.
 func (f *freshness) staleness() (age time.Duration, known bool) {
 	if f.self.IsSoleVoter() {
 		return 0, true // no other node can have acknowledged anything

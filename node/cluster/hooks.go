@@ -13,8 +13,8 @@ import (
 // snapshotReplyDelay is the time that Raft's transport gets to send the reply to an InstallSnapshot request.
 const snapshotReplyDelay = 100 * time.Millisecond
 
-// storageHooks are the callbacks through which the Raft log (raftlog.Node) and the state machine (fsm.Node) reach their node.
-// Raft uses both while it starts, so the hooks must work before c.raft has its instance.
+// storageHooks implements raftlog.Node and fsm.Node, the callbacks from the Raft log and the state machine into the Cluster. Raft
+// uses both during its startup, so the hooks must work before c.raft has started.
 type storageHooks struct{ c *Cluster }
 
 // DurableIndex implements raftlog.Node.
@@ -29,8 +29,9 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft runs. After a snapshot
-// was installed, the state machine shows the old index until the node is reopened, so Raft's applied index counts too.
+// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. After a
+// snapshot is installed, the state machine reports the old index until the node is reopened, so the result is at least Raft's
+// applied index.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
 		return h.c.machine.Applied(), false
@@ -41,7 +42,7 @@ func (h storageHooks) HeldByState() (index uint64, running bool) {
 // Term implements fsm.Node.
 func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raftlog.KeyCurrentTerm) }
 
-// Fail implements fsm.Node. If a damaged file of the state is the cause, the node fails with an error that names the file.
+// Fail implements fsm.Node. If the cause is a damaged state file, the node fails with an error that names the file.
 func (h storageHooks) Fail(why error) {
 	if h.c.raft.HasStarted() {
 		if failed := h.c.quarantine.FailIfDamaged(); failed {

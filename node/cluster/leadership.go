@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// leadership decides whether this node may propose. Being Raft's leader is not enough: the node must also have a right clock,
+// leadership decides whether this node may propose. Being Raft's leader is not enough: the node must also have a correct clock,
 // and have applied an entry of its own term (establish.go). It is safe for concurrent use.
 type leadership struct {
 	cfg           *Config
@@ -38,7 +38,7 @@ type leadership struct {
 	current    atomic.Pointer[lifecycle.LeaderTerm] // set while this node may propose
 	hasLed     atomic.Bool                          // current was set at least once since Open
 	retry      chan struct{}                        // wakes run; see retryNow
-	clockFault lifecycle.LastError                  // the wrong clock that keeps this leader from proposing
+	clockFault lifecycle.LastError                  // why this leader's clock stops it from proposing, if it does
 }
 
 // clockCheckInterval is how often a leader compares its clock with the others.
@@ -64,9 +64,9 @@ func (l *leadership) AppendTick(ctx context.Context) (index uint64, err error) {
 	return l.AppendOwn(ctx, state.TickProposal())
 }
 
-// AppendOwn appends an entry with one command that this node itself has made, and returns its index once it is applied. It
-// bypasses the queue of clients' writes (proposer.go), and works even while Leading returns nil. If the state refuses the
-// command, the error is that refusal.
+// AppendOwn appends an entry with one command that this node itself generated, and returns its index once it is applied. It
+// bypasses the queue of client writes (proposer.go), and works even while Leading returns nil. If the state rejects the command,
+// AppendOwn returns that error.
 func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uint64, err error) {
 	now, err := l.checkedTime()
 	if err != nil {
@@ -104,12 +104,13 @@ func (l *leadership) applyFailed(err error) error {
 	return l.Explain(errOutcomeUnknown)
 }
 
-// checkedTime returns the time for an entry, or for validating a write. It checks the clock at every call, because neither an
-// entry nor a refusal with a wrong time can be taken back.
+// checkedTime returns the time for an entry, or for validating a write. It checks the clock on every call, because an entry or a
+// rejection that is based on a wrong time cannot be undone.
 //
 // If the clock is suspect, the node stops proposing. The error then says that nothing was written, and that a retry is safe.
 func (l *leadership) checkedTime() (registry.Millis, error) {
-	// Read the clock first and check it afterwards. In the other order, a clock that was set between the two would date the entry.
+	// Read the clock first, and check it afterwards. In the opposite order, a step between the check and the read would go
+	// unnoticed, and misdate the entry.
 	now := l.clocks.Instant()
 	warning := l.clocks.Warning(health.AsLeader)
 	if warning == nil && !l.clocks.Jumped(now) {
@@ -143,15 +144,15 @@ func (l *leadership) watchClock() {
 	})
 }
 
-// stopProposing makes Leading return nil, although Raft may still lead. Nothing is proposed until run (establish.go) has compared
-// the clocks again.
+// stopProposing makes Leading return nil, although this node may still be Raft's leader. Nothing is proposed until run
+// (establish.go) has compared the clocks again.
 func (l *leadership) stopProposing() {
 	l.current.Store(nil)
 	l.retryNow()
 }
 
-// Explain replaces an unspecific error by its cause, if this node knows one. Raft's own errors do not name the cause. An unknown
-// outcome stays unknown.
+// Explain replaces a generic error with a more specific one if this node knows the cause, which Raft's own errors do not name. If
+// err reports an unknown outcome, so does the result.
 func (l *leadership) Explain(err error) error {
 	fault := l.ownFault()
 	switch {
@@ -163,7 +164,7 @@ func (l *leadership) Explain(err error) error {
 		return err
 	}
 
-	// Raft leads but this node may not propose, which can be because of its clock.
+	// This node is Raft's leader but may not propose. Its clock may be the reason.
 	if fault := l.clockFault.Get(); fault != nil {
 		return cause.ClockSuspect.Attach(fault)
 	}
@@ -213,7 +214,7 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 	}
 }
 
-// explainNoLeader replaces err, which says that this node does not lead, if this node is cut off or knows no leader.
+// explainNoLeader replaces err, a "not the leader" error, with a more specific one if this node is cut off or knows of no leader.
 func (l *leadership) explainNoLeader(err error) error {
 	if fault := l.cfg.NetFault(); fault != nil {
 		return fmt.Errorf("%w: %v", errCutOff, fault)

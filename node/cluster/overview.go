@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Overview returns the status of all members, as the leader knows it. If no leader answers, it returns what this node knows.
+// Overview returns the leader's view of all members' status. If no leader responds, it returns this node's own view.
 func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -28,8 +28,8 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 	return c.leaderOverview(ctx), nil
 }
 
-// Known returns what this node knows of the members, without asking another node. A leader knows their reports. Any other node
-// knows only its own status.
+// LocalOverview is like Overview, but does not contact another node. On a leader it includes every member's report. On any other
+// node it includes only that node's own status.
 func (c *Cluster) Known() wire.Overview {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		overview.Warnings = append(overview.Warnings, behind.Error())
 	}
 
-	// Reports are left over from each term in which this node has led.
+	// Ignore reports left over from earlier terms in which this node was the leader.
 	reports := c.reports.All()
 	maps.DeleteFunc(reports, func(_ string, r report.Received) bool { return !c.raft.IsLeader() || r.LeaderTerm != overview.Term })
 
@@ -82,7 +82,7 @@ func (c *Cluster) localOverview() wire.Overview {
 			_, node.Lacks = c.eligibility.MayVote(received) // what keeps the nonvoter from being promoted
 		}
 
-		// This node sends no report to itself, so make one.
+		// This node sends no report to itself, so build one here.
 		if node.Name == c.cfg.Name {
 			received.Report = c.follower.ownReport()
 			received.At = time.Now()

@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file says why this node has no contact with its peers, and asks them for their profiles.
+// This file diagnoses why this node cannot reach its peers, and fetches their profiles.
 
-// withNetworkCause adds the networkCause, and the lack of a leader, to an error of kind Unavailable. It returns any other error,
-// and nil, as it is.
+// withNetworkCause annotates an error of kind Unavailable with the text of networkCause, and with cause.NoLeader if there is no
+// leader. It returns nil and all other errors unchanged.
 func (c *Cluster) withNetworkCause(err error) error {
 	if err == nil || c.others.Alone() || !errors.Is(err, registry.Unavailable) {
 		return err
@@ -36,8 +36,8 @@ func (c *Cluster) withNetworkCause(err error) error {
 	return fmt.Errorf("%w; %s", err, why)
 }
 
-// networkCause says, in words for clients, why this node does not reach the nodes that it needs: its leader, or without one the
-// voters. A cause on this machine comes first, since it makes the others look faulty. The result is "" if no cause is known.
+// networkCause explains to clients why this node cannot reach its leader or, if there is no leader, the voters. A local fault
+// takes precedence, since it makes the other nodes look faulty. The result is "" if no cause is known.
 func (c *Cluster) networkCause() string {
 	leader := c.raft.LeaderName()
 	if leader == c.cfg.Name {
@@ -53,8 +53,8 @@ func (c *Cluster) networkCause() string {
 	return c.describeOutages(startup.VotersAmong(c.raft.Members()), 0)
 }
 
-// PeerWarning names the members that have answered no call for Config.ReportWait, and why. It has no host and no path. It is ""
-// if all answer, or if the cause is on this machine.
+// PeerWarning names the members that have been unreachable for Config.ReportWait, and why. The text contains no host names or
+// paths. It is "" if all members are reachable, or if the fault is local.
 func (c *Cluster) PeerWarning() string {
 	if c.cfg.NetFault() != nil {
 		return ""
@@ -67,8 +67,8 @@ func (c *Cluster) PeerWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
-// LostVoters returns the number of voters, and the names of those that have answered no call for Config.ReportWait. While
-// this node lacks a leader's data, any outage counts, as it does in the networkCause.
+// LostVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While this
+// node is too stale for bounded reads, it lists unreachable voters without that delay, as networkCause does.
 func (c *Cluster) LostVoters() (total int, lost []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
@@ -89,11 +89,12 @@ func (c *Cluster) Leaderless() bool {
 	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
 
-// SplitWarning is not empty while a recovered cluster and nodes that it left behind both run, and reach each other. Both sides
-// have the warning. It has no host and no path.
+// SplitWarning returns a split-brain warning while a recovered cluster and nodes that the recovery dropped are both running and
+// can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
 func (c *Cluster) SplitWarning() string { return c.others.SplitWarning() }
 
-// LeftBehind reports whether a recovered node says that this node is on the old side of a split. Normally only a leader asks.
+// LeftBehind reports whether a recovered node has told this node that the recovery dropped it, so that it is on the old side of a
+// split brain. Normally only a leader queries other nodes for that.
 func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".
@@ -111,13 +112,13 @@ func (c *Cluster) describeOutages(names []string, minimum time.Duration) string 
 	return describeUnreached(&unreached)
 }
 
-// describeUnreached names nodes and the causes of their outages. It has no host and no path.
+// describeUnreached formats a list of unreachable nodes with the causes. The text contains no host names or paths.
 func describeUnreached(nodes *errtext.List) string {
 	return "this node cannot reach " + nodes.String()
 }
 
-// addOutages adds this node's failed calls to an overview. A member that is otherwise healthy must have failed for
-// Config.ReportWait, so that one late answer is no finding.
+// addOutages marks in an overview the members that this node cannot reach. An otherwise healthy member is marked only after
+// Config.ReportWait, so that a single slow reply is not reported.
 func (c *Cluster) addOutages(overview *wire.Overview) {
 	for i, node := range overview.Nodes {
 		lasted, err := c.others.Outage(node.Name)

@@ -16,16 +16,17 @@ const (
 	// queueLength is how many commands can wait for a batch. Beyond that, submitters block.
 	queueLength = 4096
 
-	// While a batch is in flight, the next one fills for at most batchWait. It does not wait if largeBatch commands are queued.
+	// While a batch is in flight, the next batch waits up to batchWait for more commands, unless largeBatch commands are queued.
 	batchWait  = 25 * time.Millisecond
 	largeBatch = 256
 )
 
-// proposer packs the commands of many submitters into batches, and has Raft append each batch at once. That matters because
-// an append costs every node two fsyncs and a message, which take as much processor time as applying several commands.
+// proposer packs the commands of many submitters into batches, and has Raft append each batch at once. That matters because an
+// append costs every node two fsyncs and a message, which take as much CPU time as applying several commands.
 //
-// A batch fills for a moment if another is in flight, or if many writes wait for their signature check. Otherwise it is sent at
-// once. So batches are small under a light load and large under a heavy one. At most Config.Pipeline batches are in flight.
+// A batch waits briefly for more commands if another is in flight, or if many writes wait for their signature check. Otherwise it
+// is sent at once. So batches are small under a light load and large under a heavy one. At most Config.Pipeline batches are in
+// flight.
 type proposer struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -40,23 +41,23 @@ type proposer struct {
 	finished chan struct{}  // signals run's goroutine that a batch has finished
 	inFlight sync.WaitGroup // the goroutines that wait for the outcomes of batches
 
-	approvals atomic.Int32 // in flight: see proposer_approval.go
+	approvals atomic.Int32 // number of approvals in flight; see proposer_approval.go
 
 	closing chan struct{} // closed when no more commands are accepted
 	stopped chan struct{} // closed when run has returned
 
-	batches  atomic.Uint64 // Status.Batches
-	commands atomic.Uint64 // Status.Commands
+	batches  atomic.Uint64 // reported as Status.Batches
+	commands atomic.Uint64 // reported as Status.Commands
 }
 
 // proposal is a validated command that waits to be proposed.
 type proposal struct {
 	command state.Command
-	term    *lifecycle.LeaderTerm // in which it was validated; it must not be proposed in another
+	term    *lifecycle.LeaderTerm // the term of its validation; it must not be proposed in another
 	outcome chan<- outcome        // buffered, so that the proposer never waits for the submitter
 }
 
-// outcome is the end of a proposal. err is the error in result, or says why there is no result.
+// outcome is what a proposal's submitter receives. err is result.Err, or the reason why there is no result.
 type outcome struct {
 	result state.Result
 	err    error
@@ -66,10 +67,10 @@ type outcome struct {
 func (p *proposer) run() {
 	defer close(p.stopped)
 
-	var batch []proposal // the start of the next batch
-	entries := 0         // in the last batch
+	var batch []proposal // the first commands of the next batch
+	entries := 0         // number of Raft entries in the previous batch
 	for {
-		// A command that did not fit into the last batch has waited enough. Otherwise wait for commands.
+		// A command left over from the previous batch has already waited, so send it at once. Otherwise wait for commands.
 		if len(batch) == 0 {
 			select {
 			case first := <-p.queue:
@@ -169,8 +170,8 @@ func (p *proposer) send(proposals []proposal) int {
 		return 0
 	}
 
-	// Leave out the commands that were validated in an earlier period of leadership. Another leader may have changed the state
-	// since. Their submitters get ErrNoLeader, and so validate them again.
+	// Omit commands that were validated in an earlier leader term, because another leader may have changed the state since. Their
+	// submitters get ErrNoLeader, and validate them again.
 	included := make([]proposal, 0, len(proposals))
 	for _, pr := range proposals {
 		if term == nil || pr.term != term {

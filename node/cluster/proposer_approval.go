@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// This file proposes an approval: an organisation's update and the status that accredits it, which must take effect together
-// or not at all. "Approvals" in DESIGN.md has the reason for each step.
+// This file proposes approvals. An approval is an organisation's update and the status that accredits it, which must take effect
+// atomically. "Approvals" in DESIGN.md gives the reason for each step.
 
 // sendApproval proposes an approval as an entry of its own. The caller has taken a slot, which is released when the entry has its
 // outcome. No other write is proposed until sendApproval returns.
@@ -18,7 +18,7 @@ func (p *proposer) sendApproval(pr proposal) {
 		return
 	}
 
-	// Count the approval before its term is checked. From then on, this node cannot win a later term.
+	// Increment approvals before checking the term. While it is positive, this node cannot win a later term.
 	p.approvals.Add(1)
 	entry, refusal := p.approvalEntry(pr)
 	if entry == nil {
@@ -49,7 +49,8 @@ func (p *proposer) awaitOtherBatches() bool {
 	return true
 }
 
-// approvalEntry validates an approval for the last time, and returns its entry. Otherwise it returns nil and the outcome.
+// approvalEntry validates an approval for the last time, and returns its Raft entry. If the approval must not be proposed, it
+// returns nil and the outcome for the submitter.
 func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 	if term := p.leadership.Leading(); term == nil || term != pr.term {
 		return nil, outcome{err: peerrpc.ErrNoLeader}
@@ -61,12 +62,12 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter's validation. The submitter repeats that, and so confirms that this node
-		// still leads before it reports a refusal.
+		// The state has changed since the submitter validated the approval. Moved makes the submitter validate it again, and
+		// confirm this node's leadership before it reports a rejection.
 		return nil, outcome{result: state.Result{Moved: true}}
 	}
 
-	// The submitter gets the result of the status, which cannot succeed without the update.
+	// The submitter gets the status command's result, because that command succeeds only if the update does.
 	update := proposal{command: commands[0], outcome: make(chan outcome, 1)}
 	status := proposal{command: commands[1], outcome: pr.outcome}
 	entries, err := encodeEntries(p.state, now, []proposal{update, status})

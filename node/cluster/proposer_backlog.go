@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// This file lets a batch wait for the writes whose signatures are still to be checked. On a busy leader most writes wait for
-// that check, and not in the proposer's queue. Without the wait, batches would stay small under the heaviest load.
+// This file lets a batch wait for writes whose signatures are not yet verified. On a busy leader most writes wait for that
+// verification, and not in the proposer's queue. Without this wait, batches would stay small under the heaviest load.
 
-// While more than smallBacklog writes wait for their check, a batch fills up to backlogBatch commands, for at most backlogWait.
-// That limit in time also bounds the delay that a flood of invalid writes can cause.
+// While more than smallBacklog writes await signature verification, a batch waits until it has backlogBatch commands, for at most
+// backlogWait. The time limit also bounds the delay that a flood of invalid writes can cause.
 const (
 	smallBacklog = 4
 	backlogBatch = 96
@@ -19,8 +19,8 @@ const (
 // backlog counts the writes that have reached this node, and are not parsed yet.
 type backlog struct {
 	writes atomic.Int32
-	queued func() int // the commands in the proposer's queue
-	enough int        // with so many queued commands, a batch waits no longer
+	queued func() int // returns the length of the proposer's queue
+	enough int        // the queue length at which a batch stops waiting
 
 	changed chan struct{} // wakes await
 }
@@ -31,7 +31,7 @@ func newBacklog(queued func() int, batchCommands int) *backlog {
 	return &backlog{queued: queued, enough: enough, changed: make(chan struct{}, 1)}
 }
 
-// add counts a write until the caller calls done.
+// add registers a write that is about to be parsed. The caller must call done afterwards.
 func (b *backlog) add() { b.writes.Add(1) }
 
 func (b *backlog) done() {

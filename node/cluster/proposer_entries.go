@@ -18,7 +18,7 @@ import (
 // entries of one command each. Only these stay in the last leaf, and the rest of the batch is written once.
 const (
 	tailEntries   = 4
-	minSplitBatch = 16 // commands; for a smaller batch, the further entries cost more than they save
+	minSplitBatch = 16 // in commands; splitting a smaller batch costs more than it saves
 )
 
 // proposedEntry is a Raft entry with the proposals whose commands it holds.
@@ -28,7 +28,7 @@ type proposedEntry struct {
 	future    raft.ApplyFuture
 }
 
-// splitBatch returns the proposals of each entry, in their order.
+// splitBatch divides a batch into groups, one per Raft entry, preserving the order.
 func splitBatch(batch []proposal) [][]proposal {
 	if len(batch) < minSplitBatch {
 		return [][]proposal{batch}

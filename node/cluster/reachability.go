@@ -1,6 +1,6 @@
 package cluster
 
-// This file logs the loss and the return of each member.
+// This file logs when a member becomes unreachable, and when it is reachable again.
 
 import (
 	"context"
@@ -14,16 +14,16 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// reachabilityInterval is how often a node looks for members that it has lost or found again.
+// reachabilityInterval is how often a node checks for changes in its peers' reachability.
 const reachabilityInterval = 2 * time.Second
 
-// logReachability runs until the node closes.
+// logReachability periodically logs changes in each member's reachability, until the node closes.
 func (c *Cluster) logReachability() {
-	lost := map[raft.ServerID]string{} // what was logged about each member that is unreachable
+	lost := map[raft.ServerID]string{} // the last message logged for each unreachable member
 
 	c.life.Repeat(reachabilityInterval, func() {
 		if c.cfg.NetFault() != nil || c.self.IsRemoved() {
-			return // the cause is this node, which has its own event for that
+			return // the fault is local, and is logged as a separate event
 		}
 
 		stillLost := map[raft.ServerID]string{}
@@ -34,15 +34,16 @@ func (c *Cluster) logReachability() {
 	})
 }
 
-// logMember logs a change in a member's reachability. logged and the result say why it is unreachable, or are "" if it is not.
+// logMember logs a change in a member's reachability. logged is the previous message about the member's outage, and the result is
+// the current one. Each is "" for a reachable member.
 func (c *Cluster) logMember(member raft.Server, logged string) string {
 	name := string(member.ID)
 	lasted, err := c.others.Outage(name)
 	switch {
 	case err != nil && lasted < c.cfg.ReportWait:
-		return logged // too early to tell
+		return logged // the outage is too short to report
 	case err == nil && (logged != "" || c.isSilentNonvoter(member)):
-		err = c.probe(name) // an outage also ends when this node stops calling the member
+		err = c.probe(name) // Outage is also nil if this node has stopped calling the member
 	}
 	if c.life.Context().Err() != nil {
 		return logged
@@ -64,7 +65,8 @@ func (c *Cluster) logMember(member raft.Server, logged string) string {
 	return what
 }
 
-// isSilentNonvoter reports whether this node leads, and a nonvoter's reports have stopped. Nobody pings a nonvoter.
+// isSilentNonvoter reports whether this node is the leader and the nonvoter has stopped sending reports. Nonvoters are not
+// pinged, so only their reports show that they are alive.
 func (c *Cluster) isSilentNonvoter(member raft.Server) bool {
 	if member.Suffrage == raft.Voter || !c.raft.IsLeader() {
 		return false
@@ -73,7 +75,8 @@ func (c *Cluster) isSilentNonvoter(member raft.Server) bool {
 	return reported && time.Since(last.At) >= c.cfg.ReportWait
 }
 
-// probe returns why a member does not answer, or nil. Unlike Others.Call it records no outage, so it changes no warning of /readyz.
+// probe returns why a member is unreachable, or nil. Unlike c.others.Call it records no outage, so it does not affect the
+// warnings of /readyz.
 func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()
@@ -82,5 +85,5 @@ func (c *Cluster) probe(name string) error {
 	if unreached, ok := errors.AsType[*peerrpc.Unreached](err); ok {
 		return unreached.Cause
 	}
-	return nil // a refusal is an answer too
+	return nil // an error reply still proves that the member is reachable
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// reads implements linearizable reads with Raft's read index. The leader takes its commit index, and then has a majority confirm
-// that it still leads (confirm.go). A follower asks the leader for that index. The read may proceed once this node has applied
-// it. reads is safe for concurrent use.
+// reads implements linearizable reads with Raft's read index. The leader notes its commit index, and then confirms its leadership
+// with a majority (confirm.go). A follower requests that index from the leader. The read may proceed once this node has applied
+// the index. reads is safe for concurrent use.
 type reads struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -59,7 +59,7 @@ func (r *reads) read(ctx context.Context, rounds *readRounds) error {
 	return r.WaitIndex(ctx, index)
 }
 
-// awaitRound joins the next round, and returns the read index that it finds.
+// awaitRound joins the next round of readers, and returns that round's read index.
 func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, error) {
 	round := rounds.join()
 	select {
@@ -103,12 +103,12 @@ func (r *reads) serveRounds(rounds *readRounds, findIndex func(context.Context) 
 	}
 }
 
-// confirmedCommitIndex returns the read index on the leader: every entry that was acknowledged before the call is at or before it.
+// confirmedCommitIndex returns the leader's read index, which covers every entry that was acknowledged before the call.
 func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
 	defer cancel()
 
-	// The commit index is complete only after this node has committed an entry of its term, which Leading guarantees.
+	// A new leader's commit index is up to date only after it has committed an entry of its own term, which Leading guarantees.
 	term := r.leadership.Leading()
 	if term == nil {
 		return 0, r.leadership.Explain(peerrpc.ErrNoLeader)
@@ -124,7 +124,7 @@ func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 	return index, nil
 }
 
-// askLeader returns the read index on a follower.
+// askLeader requests the read index from the leader.
 func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.LeaderWait)
 	defer cancel()
@@ -140,7 +140,8 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 		return reply.Index, nil
 	}
 
-	// Whatever the cause, a retry may find another leader. If the leader has given a reason, the client gets it too.
+	// Return ErrNoLeader whatever the cause, because a retry may find another leader. Include the leader's reason, if it gave
+	// one.
 	var retry error = peerrpc.ErrNoLeader
 	answered := !errors.As(err, new(*peerrpc.Unreached))
 	if answered && errors.Is(err, registry.Unavailable) && !errors.Is(err, peerrpc.ErrNoLeader) {
@@ -149,7 +150,7 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	return 0, r.leadership.Explain(retry)
 }
 
-// handleReadIndex answers a follower's askLeader. The request shares a round with the leader's own readers.
+// handleReadIndex serves a follower's askLeader. The request shares a round with the leader's own readers.
 func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.None) (readIndexReply, error) {
 	if r.leadership.Leading() == nil {
 		return readIndexReply{}, r.leadership.Explain(peerrpc.ErrNoLeader)
@@ -158,13 +159,13 @@ func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.None) (readIndexR
 	return readIndexReply{Index: index}, err
 }
 
-// readRounds batches readers, so that one confirmation of leadership serves many. A reader never joins a round that has begun:
-// leadership must be confirmed after its request arrived. It is safe for concurrent use.
+// readRounds batches readers into rounds, so that one confirmation of leadership serves many. A reader never joins a round that
+// has begun, because leadership must be confirmed after its request arrived. It is safe for concurrent use.
 type readRounds struct {
 	wake chan struct{} // signals serveRounds that a round is waiting
 
 	mu   sync.Mutex
-	next *readRound // has not begun; nil if no reader waits
+	next *readRound // the round that new readers join; nil if no reader waits
 }
 
 type readRound struct {

@@ -3,8 +3,8 @@ package cluster
 // This file has both sides of peerrpc.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
 // the leader's commit index, from which the follower learns how fresh its own state is.
 //
-// The call also spreads each member's "reach" (startup.Reach): the last entry that the member has applied. All members store
-// these high-water marks. If a member restarts with an older copy of its data, the others can then tell it so.
+// The call also distributes each member's high-water mark, the last entry that the member has applied. All members store these
+// marks, so that they can detect a member that restarts with an older copy of its data.
 
 import (
 	"context"
@@ -19,25 +19,25 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// saveReachesInterval is how often the members' high-water marks are written to disk.
+// highWaterSaveInterval is how often the members' high-water marks are written to disk.
 const saveReachesInterval = time.Second
 
 // reportReply is the leader's reply to a report.Report.
 type reportReply struct {
 	Term   uint64 `cbor:"1,keyasint"`
-	Commit uint64 `cbor:"2,keyasint"` // everything that was acknowledged is at or before this index
+	Commit uint64 `cbor:"2,keyasint"` // covers every acknowledged write
 
-	// Reached has the high-water mark of each member's data. All members store it, for membership.StartupCheck.
+	// HighWaterMarks holds each member's high-water mark. All members store them for membership.StartupCheck.
 	Reached map[string]startup.Reach `cbor:"3,keyasint,omitempty"`
 
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock
 
-	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that the receiver of any snapshot needs
+	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that any snapshot receiver still needs
 
-	SplitWarning string `cbor:"6,keyasint,omitempty"` // followers send no hellos, so they would not notice a split
+	SplitWarning string `cbor:"6,keyasint,omitempty"` // relayed, because followers cannot detect a split brain
 }
 
-// maxLeaderStaleness limits how long a deposed leader can go on answering reports. A leader answers only if a majority has
+// maxLeaderStaleness bounds how long a deposed leader can keep replying to reports. A leader replies only if a majority has
 // confirmed its leadership within this time.
 func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTimeout }
 
@@ -55,7 +55,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	if answered := !isUnreached; answered {
 		f.self.RecordRemoval(errors.Is(err, peerrpc.ErrCallerNotMember))
 	}
-	f.duplicates.FailIfDuplicate(err) // the leader may say that another process runs under this node's name
+	f.duplicates.FailIfDuplicate(err) // the leader may have seen another process with this node's name
 	if err != nil {
 		return
 	}
@@ -111,8 +111,9 @@ func (f *follower) ownReport() report.Report {
 	}
 }
 
-// leaderSettings names the optional settings that this node has and that a leader uses. A missing one is not a fault in itself.
-// But the leader compares the list with its own, and does not promote a nonvoter that lacks one of its settings.
+// leaderSettings lists the optional settings that this node has configured and that only a leader uses. A missing setting is not
+// a fault in itself. But the leader compares the list with its own, and does not promote a nonvoter that lacks one of the
+// leader's settings.
 func (f *follower) leaderSettings() []string {
 	var names []string
 	if f.cfg.LogSigner != nil {
@@ -139,8 +140,8 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, peerrpc.ErrTwin
 	}
 
-	// Store the report even if this leader may not propose yet. It may propose only after it has compared its clock with a
-	// majority's, and the reports are where it gets their clocks.
+	// Store the report even if this leader may not propose yet. Before it may propose, it must compare its clock with a
+	// majority's, and it learns those clocks from the reports.
 	f.health.Contacts.RecordCall(from)
 	f.retention.Hear(from, r.KeepFrom)
 	now := f.clocks.Instant()
@@ -167,7 +168,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	return reply, nil
 }
 
-// handlePing answers another voter's ping, with a fresh report if the caller asks for one.
+// handlePing replies to another voter's ping, with a fresh report if the caller requests one.
 func (f *follower) handlePing(from string, request health.PingRequest) health.PingReply {
 	f.health.Contacts.RecordPing(from, request)
 
@@ -181,7 +182,7 @@ func (f *follower) handlePing(from string, request health.PingRequest) health.Pi
 	return reply
 }
 
-// updateReaches raises the members' high-water marks to what they last reported, and returns all marks.
+// updateHighWaterMarks raises each member's high-water mark to the value in its last report, and returns all marks.
 func (f *follower) updateReaches() map[string]startup.Reach {
 	reported := map[string]startup.Reach{f.cfg.Name: f.data.OwnReach()}
 	for name, r := range f.reports.All() {
@@ -192,7 +193,7 @@ func (f *follower) updateReaches() map[string]startup.Reach {
 	return f.data.Reaches.All(f.raft.Members())
 }
 
-// saveReaches writes the members' high-water marks to disk periodically, and once more when the node closes.
+// saveHighWaterMarks writes the members' high-water marks to disk periodically, and once more when the node closes.
 func (f *follower) saveReaches() {
 	f.life.Repeat(saveReachesInterval, f.data.Reaches.Save)
 	f.data.Reaches.Save()

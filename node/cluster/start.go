@@ -23,20 +23,20 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// MaxRPCsInFlight is how many Raft messages may be in flight to one node. With two, which turns on pipelining, a sender can
-// wait forever after one rejected message.
+// MaxRPCsInFlight is how many Raft messages may be in flight to one node. A value of 2 would turn on pipelining, in which a
+// sender can block forever after one rejected message.
 const MaxRPCsInFlight = 1
 
 const (
-	// maxAppendBatches is how many batches of commands Raft writes, sends or applies at once. Only one message to a follower is in
-	// flight, so this limits the writes that a distant one gets in a round trip.
+	// maxAppendBatches is how many batches of commands Raft writes, sends or applies at once. Only one message to a follower is
+	// in flight, so this limits the writes that a distant follower receives per round trip.
 	maxAppendBatches = 64
 	maxAppendEntries = maxAppendBatches * (1 + tailEntries)
 
 	// logCacheEntries is how many of the latest entries stay in memory for followers: at most 32 MiB.
 	logCacheEntries = 64
 
-	// never is Raft's snapshot interval. Raft takes no snapshots by itself; maintenance.Compactor asks for them.
+	// never is Raft's snapshot interval. It disables automatic snapshots, because maintenance.Compactor triggers them.
 	never = 24 * 365 * time.Hour
 )
 
@@ -57,7 +57,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	c.LocalID = raft.ServerID(cfg.Name)
 	c.Logger = logger
 	c.NoLegacyTelemetry = true
-	c.ShutdownOnRemove = false // a removed node keeps running, to say that it was removed
+	c.ShutdownOnRemove = false // a removed node keeps running, so that it can report its removal
 
 	c.HeartbeatTimeout = cfg.ElectionTimeout
 	c.ElectionTimeout = cfg.ElectionTimeout
@@ -72,13 +72,13 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// Open starts the node on the Raft log in cfg.Dir and the state st. It returns when Raft runs; Bounded says when the node
-// can answer bounded reads.
+// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running; CheckBoundedRead reports
+// when the node can serve bounded reads.
 //
-// If there is no log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits until
-// the node can found a cluster together with cfg.Nodes, or is admitted to an existing one. It tells cfg.OnWait what it waits
-// for. Open refuses a log and a state that do not belong together; the error says why, and what to do. ctx bounds the start
-// only.
+// If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits
+// until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing one. It reports what it waits for
+// to cfg.OnWait. Open rejects a Raft log and a state that do not belong together; the error says why, and what to do. ctx bounds
+// only the startup.
 //
 // stateDir says where st is stored. When a snapshot from another node was installed there, Done is closed and Err is
 // fsm.ErrReplaced: close the Cluster and the Store, and open both again.
@@ -95,7 +95,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err := vfsutil.RemoveTemporary(cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := startup.CheckFit(cfg.Dir, stateDir); err != nil { // refuses a state that an earlier run has marked as wrong
+	if err := startup.CheckFit(cfg.Dir, stateDir); err != nil { // fails if an earlier run marked the state as invalid
 		return nil, err
 	}
 
@@ -123,7 +123,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	return c, nil
 }
 
-// newReporter returns a Reporter that logs each event, and passes its sentence to onEvent.
+// newReporter returns a Reporter that logs each event, and passes its message to onEvent.
 func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 	logEvent := event.Logger(log)
 	return func(kind event.Kind, what string, fields ...any) {
@@ -163,15 +163,15 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	}
 	c.raft.Set(instance)
 	c.startBackupCheck(logEnd, ready.TakesPart)
-	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch answers the calls of other nodes
+	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {
 		c.startPeerLoops(logger)
 	}
 
-	// Raft runs, but the filter keeps it from voting and from receiving messages until participate is called. A node that
-	// restarts with data first asks the others whether these data are an older copy (membership.StartupCheck).
+	// Raft is running, but the filter keeps it from voting and from receiving messages until participate is called. A node that
+	// restarts with data first checks with its peers that the data were not rolled back (membership.StartupCheck).
 	if ready.TakesPart {
 		c.participate()
 		return c, nil
@@ -230,7 +230,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 	c.life.Go(func() { c.health.Contacts.Run(c.participation) })
 }
 
-// participate lets this node take part in Raft. The only voter starts its election at once.
+// participate lets this node take part in Raft. A sole voter starts its election at once.
 func (c *Cluster) participate() {
 	c.participation.Start()
 	if startup.SoleVoter(c.raft.Members(), c.cfg.Name) {
@@ -238,8 +238,8 @@ func (c *Cluster) participate() {
 	}
 }
 
-// disconnectOnFailure takes the node off the network when it fails. Raft cannot be shut down while its disk hangs. It would
-// keep sending heartbeats, and no other node would stand for election.
+// disconnectOnFailure takes the node off the network when it fails. Raft cannot be shut down while its disk hangs. It would keep
+// sending heartbeats, and no other node would start an election.
 func (c *Cluster) disconnectOnFailure() {
 	select {
 	case <-c.life.Done():
@@ -248,20 +248,20 @@ func (c *Cluster) disconnectOnFailure() {
 	}
 
 	if errors.Is(c.life.Err(), fsm.ErrReplaced) {
-		return // Raft still has to answer the sender of the snapshot
+		return // Raft must still reply to the snapshot's sender
 	}
 	_ = c.transport.Close()
 	_ = c.others.Close()
 }
 
-// Close stops the node. It accepts nothing new, and gives requests in progress a moment to finish. It flushes the state, so
-// that the next start has nothing to replay, and closes the log. Afterwards no call uses the state, and the caller may close
-// it. Further calls return the same error.
+// Close stops the node. It rejects new requests, and briefly waits for those in progress. It flushes the state, so that the next
+// start has nothing to replay, and closes the Raft log. Once Close returns, the Cluster does not use the state, so the caller may
+// close the Store. Further calls return the same error.
 func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
 		err := c.shutdown()
 		c.life.CloseState()
-		_ = c.clocks.Watch.Save() // after an error, the next start only knows less about the clock
+		_ = c.clocks.Watch.Save() // on failure, the next start just uses older clock data
 
 		// A state that has failed or was replaced must not be flushed.
 		if c.life.Err() == nil {

@@ -20,36 +20,36 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Member is a node of the cluster, as the Raft configuration has it.
+// Member is a node in the Raft configuration.
 type Member struct {
 	Name    string
 	Address string
 	Voter   bool
 }
 
-// Status describes one node to its operator. Its parts are read one after another, not at one moment.
+// Status describes one node to its operator. Its fields are read one after another, so it is not an atomic snapshot.
 type Status struct {
 	Name    string
 	Role    string // leader, candidate or follower
-	Leader  string // name; empty if no leader is known
+	Leader  string // the leader's name; empty if no leader is known
 	Term    uint64
 	Members []Member
 
 	Commit  uint64 // commit index
-	Applied uint64 // index up to which the state shows all entries
-	Durable uint64 // index up to which the state survives a crash without the log
+	Applied uint64 // index of the last entry applied to the state
+	Durable uint64 // index up to which the state is flushed to disk
 
 	LogLast        uint64
-	LogBytes       int64         // of the entries; estimated for entries from before the start
-	LogStalled     time.Duration // how long the current write to the log has taken so far
+	LogBytes       int64         // size of the Raft log's entries; estimated for those from before the start
+	LogStalled     time.Duration // duration of the Raft log write in progress
 	ErasurePending time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
 	Free           uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
 	Queued            int    // commands waiting for a batch
 
-	// Staleness is the age of this node's state: everything that was acknowledged that long ago is in it. While Fresh is false,
-	// the age is not known, and Staleness is 0.
+	// Staleness bounds the age of this node's state: the state includes every write that was acknowledged at least that long ago.
+	// It is 0 while StalenessKnown is false.
 	Staleness time.Duration
 	Fresh     bool
 
@@ -61,27 +61,26 @@ type Status struct {
 	// HealthFaults lists the faults that make this node unhealthy as a leader.
 	HealthFaults []wire.HealthFault
 
-	// All that follows is counted from the start of this Cluster.
+	// The counters below start at zero when the Cluster is opened.
 
 	// LeaderChanges counts each new leader after the first, and each new term of the same leader.
 	LeaderChanges uint64
-	// FitnessHandovers counts the terms in which this node stepped down, or tried to, because it was unhealthy.
+	// UnhealthyStepDowns counts the terms in which this node stepped down, or tried to, because it was unhealthy.
 	FitnessHandovers uint64
-	// Unwitnessed counts the checkpoints of the transparency log that were published although too few of the external witnesses
-	// had cosigned them.
+	// UnwitnessedCheckpoints counts the checkpoints that were published without a quorum of witness cosignatures.
 	Unwitnessed uint64
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
 	// could not accept.
 	Forwarded, ForwardErrors uint64
 	// Pauses counts how often this process was paused while it led, for so long that another node might have been elected.
 	Pauses uint64
-	// StatesSent counts the snapshots made for nodes that need entries which are no longer in the log.
+	// SnapshotsSent counts the snapshots made for nodes that need entries which the Raft log has already dropped.
 	StatesSent uint64
-	// LogWrites is how long writes to the Raft log took, fsync included.
+	// LogWrites is a histogram of Raft log write latencies, fsync included.
 	LogWrites raftlog.Histogram
 }
 
-// Status describes the node now. After Close, only the name is set.
+// Status returns the node's current status. After Close, only Name is set.
 func (c *Cluster) Status() Status {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -89,7 +88,7 @@ func (c *Cluster) Status() Status {
 	}
 	defer release()
 
-	_ = c.writes.CheckSpace() // refreshes the measurement
+	_ = c.writes.CheckSpace() // refreshes the free-space measurement
 	durable, _ := c.data.State.DurableIndex()
 	proposer := c.writes.proposer
 
@@ -153,7 +152,7 @@ func (c *Cluster) FaultWarnings() (all []error) {
 	return all
 }
 
-// PublishWarning says why the log is not published, or returns nil. Only the leader knows most reasons.
+// PublishWarning returns why the registry's log is not being published, or nil. Most causes are visible only on the leader.
 func (c *Cluster) PublishWarning() error { return c.publisher.Warning() }
 
 // ScrubWarning says why erased data cannot be removed from the files, or returns "".
@@ -167,14 +166,14 @@ func (c *Cluster) ScrubWarning() string {
 // Role returns Status.Role, without the cost of Status.
 func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
-// Ready returns the reasons of Unready as one error, or nil.
+// Ready joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
 func (c *Cluster) Ready() error { return readiness.Join(c.Unready()) }
 
-// Unready returns nothing when this node may be sent requests: it can serve bounded reads, and no write to its log hangs.
-// Otherwise it says what is wrong, and then names the node's other faults. Anybody may read the texts.
+// NotReadyReasons returns nil if this node is ready for requests: it can serve bounded reads, and no write to its Raft log hangs.
+// Otherwise it returns the main reason first, followed by the node's other faults. The messages are safe to show to anyone.
 //
-// A node is not ready when it has just started, is cut off, applies too slowly, suspects its clock, has a damaged file or is no
-// longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well.
+// A node is not ready when it has just started, is partitioned, applies too slowly, suspects its clock, has a damaged file or is
+// no longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well.
 func (c *Cluster) Unready() []error {
 	if c.self.IsRemoved() {
 		return []error{c.self.RemovedError()}
@@ -183,7 +182,7 @@ func (c *Cluster) Unready() []error {
 		return []error{errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())}
 	}
 
-	// named is the ability whose fault says the same as err.
+	// named is the ability whose fault would only repeat err. The loop below skips that fault.
 	named, err := wire.AbilityClock, c.clocks.Warning(health.AnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()
@@ -196,7 +195,7 @@ func (c *Cluster) Unready() []error {
 	}
 
 	assessment := c.health.Assess()
-	if !assessment.Active.Has(wire.AbilityNetwork) { // that fault names the cause
+	if !assessment.Active.Has(wire.AbilityNetwork) { // an active network fault already names the cause
 		err = c.withNetworkCause(err)
 	}
 	reasons := []error{err}
@@ -221,8 +220,8 @@ func (c *Cluster) checkServesReads() error {
 	return c.freshness.checkBounded()
 }
 
-// startupCheckPendingError is for a node that has just started, and still waits for a majority to confirm that its data are not
-// an older copy (membership.StartupCheck).
+// startupCheckPendingError returns the error of a node that has just started, and still waits for a majority to confirm that its
+// data were not rolled back (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
 	if names := startup.VotersAmong(c.data.Members()); len(names) > 0 {

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxAttempts is how often a write is validated and proposed at most. Validation takes no lock, so another write may change a
-// record between this write's validation and its Apply. Apply then refuses this write, and it is validated again.
+// maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so another write may change a record
+// between this write's validation and its Apply. Apply then rejects this write, and it is validated again.
 const maxAttempts = 16
 
 // writes accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and without
@@ -39,18 +39,18 @@ type writes struct {
 	space      *health.FreeSpace
 	backups    *backupCheck
 
-	forwarded     atomic.Uint64 // Status.Forwarded
-	forwardErrors atomic.Uint64 // Status.ForwardErrors
+	forwarded     atomic.Uint64 // reported as Status.Forwarded
+	forwardErrors atomic.Uint64 // reported as Status.ForwardErrors
 }
 
 // submission is one write of a client.
 type submission struct {
 	kind     state.CommandType
-	bytes    func() []byte // as the client sent them, for forwarding
+	bytes    func() []byte // the client's original bytes, for forwarding
 	validate validateFunc
-	priority health.Priority // on a low disk
+	priority health.Priority // decides whether the write is accepted when disk space is low
 
-	alwaysInvalid bool // no state could accept it, so a follower may refuse it without asking the leader
+	alwaysInvalid bool // invalid in any state, so a follower may reject it locally
 }
 
 // validateFunc validates a write against the current state. It returns one of three things: p, the command to propose; known, the
@@ -64,14 +64,14 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 		kind:          state.CommandFor(object),
 		bytes:         object.Bytes,
 		priority:      priorityOf(object),
-		alwaysInvalid: isOperation && op.Hopeless() != nil, // it creates a record, and its signature does not match its own keys
+		alwaysInvalid: isOperation && op.Hopeless() != nil, // a create whose signature does not match its own keys
 		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
 			return w.state.Check(object, now)
 		},
 	}
 }
 
-// priorityOf says whether a client's write goes on when the disk is low.
+// priorityOf returns the priority that decides whether a client's write is still accepted when disk space is low.
 func priorityOf(object registry.Signed) health.Priority {
 	switch object := object.(type) {
 	case *registry.StatusStatement:
@@ -113,9 +113,9 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 	}
 	defer release()
 
-	// Refuse a write that can never be valid here, without loading the leader. The answer differs from the leader's in one
-	// harmless case: the write is a badly signed copy of a valid one that this node has not applied yet. The leader would
-	// return the valid write's result, and this node returns an error. Without a policy, this node cannot validate anything yet.
+	// If the write can never be valid, reject it here, to spare the leader. The result differs from the leader's in one harmless
+	// case: the write is a badly signed copy of a valid one that this node has not applied yet. The leader would return the valid
+	// write's result, and this node returns an error. Without a policy, this node cannot validate anything yet.
 	if s.alwaysInvalid && w.state.Policy() != nil {
 		_, known, err := s.validate(w.clocks.Now())
 		if known != nil {
@@ -157,7 +157,8 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 			return state.Result{}, err
 		}
 
-		// The clock is not checked here. The proposer checks it before it writes, and revalidate before a write is refused.
+		// The clock is not checked here. The proposer checks it before writing, and revalidate checks it before rejecting a
+		// write.
 		p, known, err := validate(w.clocks.Now())
 		if err != nil {
 			p, known, err = w.revalidate(ctx, validate)
@@ -198,7 +199,8 @@ func (w *writes) revalidate(ctx context.Context, validate validateFunc) (state.P
 	return validate(now)
 }
 
-// CheckWritable returns an error if this node cannot propose a command of its own now. term is the result of leadership.Leading.
+// CheckWritable returns an error if this node cannot currently propose an internal command, such as a tick. term is the result of
+// leadership.Leading.
 func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 	return w.checkWritable(term, health.Essential)
 }
@@ -259,7 +261,7 @@ func queueFullError() error {
 	return cause.Overloaded.Attach(peerrpc.Unavailable("too many writes are waiting: nothing was written, try again"))
 }
 
-// Propose proposes a command of this node's own, and waits until it is applied.
+// Propose proposes an internal command, such as a tick, and waits until it is applied.
 func (w *writes) Propose(ctx context.Context, term *lifecycle.LeaderTerm, p state.Proposal) error {
 	return w.enqueueAndWait(ctx, term, p).err
 }
