@@ -6,36 +6,36 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TypAsk is the JWS type of the text with which a holder asks for her granted strands.
+// TypAsk is the JWS typ of an Ask, a holder's signed request for the passport's private strands.
 const TypAsk = "dcann-ask+jwt"
 
-// askSkew is how far the iat of an Ask may be from the node's clock. A copy of the text works for as long.
+// askSkew is how far an Ask's iat may differ from the node's clock. A copied Ask can be replayed for that long.
 const askSkew = 60 * time.Second
 
 // AskContent is the payload of an Ask.
 type AskContent struct {
 	V   int     `json:"v"`
 	Iss ID      `json:"iss"` // the passport
-	Aud Country `json:"aud"` // of the registry that is asked
+	Aud Country `json:"aud"` // the country of the registry that receives the request
 	Iat int64   `json:"iat"`
 }
 
-// Ask is a holder's request for all strands that a registry stores of her passport. It is not logged and
-// changes nothing. It is immutable.
+// Ask is a holder's signed request for all of the passport's strands that a registry stores, including the private ones. It is
+// not logged and changes nothing. An Ask is immutable.
 type Ask struct {
 	Statement
 	AskContent
 	Signer jws.Multikey
 }
 
-// Sign returns the signed text. signer is a rotation key in force.
+// Sign signs c as an Ask. signer must be one of the passport's current rotation keys.
 func (c AskContent) Sign(signer jws.Signer) (jws.Message, error) {
 	c.V = 1
 	return signStatement(signer, string(signer.Public().Multikey()), TypAsk, c)
 }
 
-// ParseAsk checks the size, form and signature of an Ask. Check decides whether it is answered. The error's
-// kind is TooLarge, Invalid or BadSignature.
+// ParseAsk checks the size, form and signature of an Ask. [Ask.Check] then decides whether to serve it. The error's kind is
+// TooLarge, Invalid or BadSignature.
 func ParseAsk(raw []byte) (*Ask, error) {
 	a := new(Ask)
 	var err error
@@ -67,8 +67,8 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	return a, nil
 }
 
-// Check decides whether the registry of a country answers a at time now. inForce is the record in force of
-// a.Iss; only its Rotation counts. The error's kind is Invalid or Forbidden.
+// Check returns nil if the registry of country may serve a at time now. inForce is the current record of a.Iss; only its Rotation
+// field is used. The error's kind is Invalid or Forbidden.
 func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
 	skew := int64(askSkew / time.Second)
 	switch {

@@ -20,12 +20,12 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	}
 
 	for iat, good := range cases {
-		// Any well-formed identifier serves as the issuer. Key b is one of the record's rotation keys, a and b.
+		// Any well-formed identifier will do as the issuer. The signer, key b, is one of the record's rotation keys.
 		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)
 
-		err := ask.Check("de", start+999, passport(t, "a b")) // in the last millisecond of the second
+		err := ask.Check("de", start+999, passport(t, "a b")) // the last millisecond of the second now
 
 		if good != (err == nil) {
 			t.Errorf("iat %d s from now: got error %v, want valid: %t", iat-now, err, good)
@@ -55,7 +55,7 @@ func FuzzAsk(f *testing.F) {
 	})
 }
 
-// FuzzBounds checks that days and frequencies have one spelling.
+// FuzzBounds checks that each Days and Frequency value has exactly one accepted text form.
 func FuzzBounds(f *testing.F) {
 	for _, seed := range []string{"P90D", "4/P30D", "P090D", "+4/P30D", "P36501D"} {
 		f.Add(seed)

@@ -2,8 +2,7 @@ package registry
 
 import "testing"
 
-// typicalCreate returns a create operation like that of a wallet: 2 rotation keys, 1 grant key, 8 digests, 1
-// disclosure.
+// typicalCreate returns a create operation as a wallet makes it: 2 rotation keys, 1 grant key, 8 digests and 1 disclosure.
 func typicalCreate(tb testing.TB, rotation string) []byte {
 	tb.Helper()
 	st := strand("purchases", Public)
@@ -11,7 +10,7 @@ func typicalCreate(tb testing.TB, rotation string) []byte {
 	d := disclosure(tb, st)
 	r := passport(tb, rotation, d)
 	r.Strands = append(r.Strands, decoys(7)...)
-	k := key(tb, rotation[:len(rotation)/2]) // the first of the two names
+	k := key(tb, rotation[:len(rotation)/2]) // the first of the two key names in rotation
 	content := Content{Act: Create, Country: "fr", Iat: start.Unix(), Record: r}
 	return must(content.Sign(k, d))(tb).Bytes()
 }
@@ -53,8 +52,8 @@ func BenchmarkParseStored(b *testing.B) {
 	}
 }
 
-// BenchmarkCheck measures the rules alone, on one history: a create, an update by the weaker key b, and its undoing by key
-// a. A nil Lineage stands for a record that does not exist yet.
+// BenchmarkCheck measures Lineage.Check for a create, an update by the weaker key b, and a recover by key a. A nil Lineage means
+// that the record does not exist yet.
 func BenchmarkCheck(b *testing.B) {
 	p := policy(b, "fr")
 	create := must(ParseOperation(typicalCreate(b, "a b")))(b)

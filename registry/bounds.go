@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// The largest values of Days and of Frequency.N. They are part of the contract, like the limits of a record.
+// The largest values of Days and of Frequency.N. Like a record's limits, they are part of the format and not configurable.
 const (
 	maxDays     = 36500
 	maxAccesses = 1000
 )
 
-// Days is a span of 1 to 36,500 days of 24 hours. Its text is an ISO 8601 duration such as P90D. Zero stands
-// for a span that is not given, and has no text that ParseDays reads.
+// Days is a duration of 1 to 36,500 days of 24 hours each, encoded as an ISO 8601 duration such as P90D. Zero means unset, and
+// cannot be encoded.
 type Days int
 
 // ParseDays accepts only the form that String writes. The error's kind is Invalid.
@@ -28,7 +28,7 @@ func ParseDays(s string) (Days, error) {
 	return Days(n), nil
 }
 
-// parseCount reads a number from 1 to most, without sign or leading zero.
+// parseCount parses a number in the range [1, most], without sign or leading zeros.
 func parseCount(s string, most int) (int, bool) {
 	n, err := strconv.Atoi(s)
 	return n, err == nil && n >= 1 && n <= most && strconv.Itoa(n) == s
@@ -52,8 +52,7 @@ func (d *Days) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Frequency allows N accesses, 1 to 1,000, in any span of Per. Its text is 4/P30D. The zero value stands for a
-// frequency that is not given.
+// Frequency allows N accesses, 1 to 1,000, in any period of length Per. It is encoded like 4/P30D. The zero value means unset.
 type Frequency struct {
 	N   int
 	Per Days
@@ -73,7 +72,7 @@ func ParseFrequency(s string) (Frequency, error) {
 // String returns the text of f, such as 4/P30D.
 func (f Frequency) String() string { return strconv.Itoa(f.N) + "/" + f.Per.String() }
 
-// IsZero reports whether no frequency is given.
+// IsZero reports whether f is unset.
 func (f Frequency) IsZero() bool { return f == Frequency{} }
 
 // MarshalText implements encoding.TextMarshaler. It refuses a value that ParseFrequency would refuse.
@@ -88,19 +87,19 @@ func (f *Frequency) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Bounds is the most that a recipient may ask for under one of its uses. A zero field sets no bound. A record
-// has no Bounds in which all are zero.
+// Bounds holds the upper limits on what a company may request under one of its uses. A zero field sets no limit. A valid record
+// never contains a Bounds whose fields are all zero.
 type Bounds struct {
-	Life      Days      `json:"life,omitzero"`      // of a grant
-	Frequency Frequency `json:"frequency,omitzero"` // of accesses to one strand
-	Retention Days      `json:"retention,omitzero"` // how long the recipient keeps what it has read
+	Life      Days      `json:"life,omitzero"`      // how long a grant may last
+	Frequency Frequency `json:"frequency,omitzero"` // how often one strand may be accessed
+	Retention Days      `json:"retention,omitzero"` // how long the company may keep what it has read
 }
 
-// AccreditedUses returns the uses of inForce that also stand in named, the record that the last active status
-// names. Two uses are the same if they have the same purposes, classes and bounds, in any order. Either record
-// may be nil. The result shares memory with inForce.
+// AccreditedUses returns the uses that appear both in inForce, an organisation's current record, and in named, the record that
+// its last "active" status statement approved. Uses are compared with [Purpose.Equal]. Either record may be nil. The result
+// shares memory with inForce.
 //
-// It does not look at the organisation's status: an accredited use counts only while that is OrgActive.
+// It ignores the organisation's status: an accredited use is valid only while the status is OrgActive.
 func AccreditedUses(inForce, named *Record) []Purpose {
 	if inForce == nil || named == nil {
 		return nil

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// Sign makes a signed operation from c, as a wallet does. Act decides which members are written. Prev is the
-// record's head, and Seq is one more than that of the head; in a create, both are zero and ID is ignored.
-// Sign checks the form, so that the registry can parse the operation. For a new organisation it also checks
-// the name as the registry does (package names). It does not check whether signer is entitled to the
-// operation. The error's kind is Invalid or TooLarge, or the error is that of signer.
+// Sign makes a signed operation from c, as a wallet does. c.Act decides which JSON members are written. c.Prev must be the
+// record's head, and c.Seq the head's Seq plus one; in a create, both are zero and ID is ignored. Sign checks the form, so that
+// the registry can parse the operation. For a new organisation it also checks the name as the registry does (package names). It
+// does not check whether signer is authorised to sign the operation. The error is either signer's, or has the kind Invalid or
+// TooLarge.
 func (c Content) Sign(signer jws.Signer, disclosures ...Disclosure) (*Operation, error) {
 	if c.Act == Create && c.Record != nil && c.Record.Kind == Organisation {
 		if err := names.Check(c.Record.Name); err != nil {
@@ -59,8 +59,7 @@ func (c Content) encode() ([]byte, error) {
 	return encodeJSON(p)
 }
 
-// Clone returns a copy of r with lists of its own. Lists inside their elements, such as Key.Use, are shared
-// with r.
+// Clone returns a copy of r with its own top-level slices. Nested slices, such as Key.Use, are shared with r.
 func (r *Record) Clone() *Record {
 	c := *r
 	c.Rotation = slices.Clone(r.Rotation)

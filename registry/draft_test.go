@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A registry reads exactly what a wallet has signed, for every act and every member.
+// ParseOperation returns exactly the content that a wallet signed, for every type of operation and every field.
 func TestSignedContentRoundTrips(t *testing.T) {
 	t.Parallel()
 	x := disclosure(t, strand("x", Public))
@@ -73,7 +73,7 @@ func TestSignedContentRoundTrips(t *testing.T) {
 	}
 }
 
-// Sign refuses everything that a registry would refuse for its form.
+// Sign rejects all content that a registry would reject as malformed.
 func TestSignRefusesMalformedContent(t *testing.T) {
 	t.Parallel()
 	cases := map[string]Content{
@@ -112,8 +112,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// A disclosure is a strand with a random salt, and a record lists only its digest. Each new one has its own salt, parses
-// back unchanged, and needs a valid strand.
+// NewDisclosure uses a fresh salt each time and rejects an invalid strand. Its result parses back unchanged.
 func TestNewDisclosure(t *testing.T) {
 	t.Parallel()
 	s := strand("x", Granted)

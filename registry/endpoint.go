@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// protocolPattern matches an absolute URI (RFC 3986). After the scheme, only the characters are checked.
-// Compiling it takes 4 ms, so it is compiled at its first use: most programs never need it.
+// protocolPattern matches an absolute URI (RFC 3986). After the scheme, it checks only the character set. It is compiled lazily,
+// because compiling takes 4 ms and most programs never need it.
 var protocolPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z][a-z0-9+.-]{0,63}:[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]{1,255}$`)
 })
@@ -43,24 +43,22 @@ func (r *Record) checkEndpoints() error {
 	return nil
 }
 
-// OnLocalhost reports whether the record has the domain localhost:PORT, or an endpoint at
-// http://localhost:PORT/. Both are reached by http. Only records of a country with a user-assigned code may
-// have them.
+// OnLocalhost reports whether the record has the domain localhost:PORT, or an endpoint at http://localhost:PORT/. Both are
+// accessed over plain HTTP, and are allowed only in test countries, which have user-assigned codes.
 func (r *Record) OnLocalhost() bool {
 	return isLocalhost(r.Domain) ||
 		slices.ContainsFunc(r.Endpoints, func(e Endpoint) bool { return strings.HasPrefix(e.URL, "http://") })
 }
 
-// isLocalhost reports whether host is localhost:PORT. Browsers leave the default ports out of a URL, so these
-// are refused.
+// isLocalhost reports whether host is localhost:PORT. It rejects ports 80 and 443, because browsers omit them from URLs.
 func isLocalhost(host string) bool {
 	port, ok := strings.CutPrefix(host, "localhost:")
 	n, valid := parseCount(port, 65535)
 	return ok && valid && n != 80 && n != 443
 }
 
-// checkEndpointURL accepts a URL only in its normal form. So no two readers can see different hosts in it, and
-// a strand's path that is appended to it stays below it. checkForm checks who may use http://localhost.
+// checkEndpointURL accepts a URL only in its normal form, so that all URL parsers agree on its host, and an appended strand path
+// cannot escape it. checkForm restricts http://localhost to test countries.
 func checkEndpointURL(s string) error {
 	if len(s) > MaxURL {
 		return invalid("the URL is longer than %d bytes", MaxURL)
@@ -105,7 +103,7 @@ func hasWebOrigin(u *url.URL) bool {
 	return u.Scheme == "https" && u.Hostname() != ""
 }
 
-// separates reports whether c is forbidden in a decoded path segment.
+// forbiddenInSegment reports whether c is forbidden in a decoded path segment.
 func separates(c rune) bool {
 	control := c < ' ' || c == 0x7f
 	return control || strings.ContainsRune(`/\%`, c)

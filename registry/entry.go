@@ -1,12 +1,11 @@
 package registry
 
-// EntryType says what a journal entry records. The leaves of the log contain it as a number. The events show
-// its name (wire.Event).
+// EntryType says what a log entry records. Log leaves encode it as a number, and the event stream (wire.Event) as a name.
 type EntryType uint8
 
-// The types of journal entries. Types 16 to 19 say that the status of an organisation is new.
-// Status statements cause 16 to 18. An operation causes EntryPending or EntryActive if it creates an
-// organisation or changes its status. No entries of types 48 to 50 are made yet.
+// The types of log entries. Types 16 to 19 record an organisation's new status. Status statements produce 16 to 18. An operation
+// produces EntryPending or EntryActive if it creates an organisation or changes its status. Types 48 to 50 are reserved, and
+// nothing produces them yet.
 const (
 	EntryCreate     EntryType = 1
 	EntryUpdate     EntryType = 2

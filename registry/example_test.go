@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A wallet predicts what a registry will answer: a stolen second key changes the passport, and the first
-// key, kept at home, undoes it.
+// A wallet can use a Replay to predict a registry's responses. Here a thief changes a passport with its stolen second key, and
+// the holder undoes the change with the first key, which is kept at home.
 func ExampleReplay() {
 	home, phone := newKey(), newKey()
 	policy := registry.DefaultPolicy("qm")

@@ -28,7 +28,7 @@ func formatFile(t *testing.T) (text string, examples map[string]string) {
 	return string(raw), examples
 }
 
-// formatKeys makes the keys for the examples from the table of keys in FORMAT.md.
+// formatKeys builds the examples' keys from the table of keys in FORMAT.md.
 func formatKeys(t *testing.T, text string) map[string]testKey {
 	t.Helper()
 	keys := map[string]testKey{}
@@ -54,8 +54,7 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 	return keys
 }
 
-// TestFormatExamples makes every example of FORMAT.md by the document's own instructions, and submits them to
-// a registry.
+// This test rebuilds every example in FORMAT.md by following the document's instructions, and submits the results to a registry.
 func TestFormatExamples(t *testing.T) {
 	t.Parallel()
 	text, examples := formatFile(t)
@@ -75,7 +74,7 @@ func TestFormatExamples(t *testing.T) {
 		}
 	}
 
-	// signed signs the example with the label payload by the named key. An empty kid stands for the key's Multikey.
+	// signed signs the example that has the label payload with the named key. An empty kid defaults to the key's Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {
@@ -158,7 +157,7 @@ func section(text, heading string) string {
 	return within
 }
 
-// TestFormatMembers compares the tables of fields in FORMAT.md with the types that the code decodes into.
+// The tables of fields in FORMAT.md must match the JSON tags of the types that the code decodes into.
 func TestFormatMembers(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
@@ -199,7 +198,7 @@ func TestFormatMembers(t *testing.T) {
 	}
 }
 
-// TestFormatLimits checks that FORMAT.md states every limit, in the section where an implementer needs it.
+// FORMAT.md must state every limit, in the section where an implementer needs it.
 func TestFormatLimits(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)

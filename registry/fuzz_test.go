@@ -35,7 +35,7 @@ func wantParseError(t *testing.T, err error) {
 	}
 }
 
-// Any input is either refused with a parser's error, or gives an operation that round-trips and has a valid identifier.
+// Any input is either rejected as Invalid or TooLarge, or parses to an operation that round-trips and has a valid identifier.
 func FuzzParseOperation(f *testing.F) {
 	forEachHistoryStep(f, func(_ history, st step) {
 		if st.Operation != "" && len(st.Operation) < 4096 {
@@ -55,8 +55,7 @@ func FuzzParseOperation(f *testing.F) {
 	})
 }
 
-// FuzzPayload signs any payload. So the fuzzer gets past the checks of the JWS and reaches those of the
-// payload.
+// FuzzPayload signs each fuzzed payload, so that the input passes the JWS checks and reaches the payload checks.
 func FuzzPayload(f *testing.F) {
 	forEachHistoryStep(f, func(_ history, st step) {
 		if op, err := ReplayOperation([]byte(st.Operation)); err == nil {
@@ -79,10 +78,10 @@ func FuzzPayload(f *testing.F) {
 		}
 		wantRoundTrip(t, op, raw)
 
-		again, err := op.Content.Sign(k) // what was read can be written, and means the same
+		again, err := op.Content.Sign(k) // parsed content must be signable again, unchanged
 		newOrganisation := op.Content.Act == Create && op.Content.Record.Kind == Organisation
 		if newOrganisation && names.Check(op.Content.Record.Name) != nil {
-			if err == nil { // the parser checks only the form
+			if err == nil { // unlike the parser, Sign checks names
 				t.Errorf("Sign accepted the name %q, want it refused", op.Content.Record.Name)
 			}
 			return
@@ -96,7 +95,8 @@ func FuzzPayload(f *testing.F) {
 	})
 }
 
-// An accepted disclosure keeps its text and digest. The seeds are the parts of operations after the JWS, which have no dots.
+// A parsed disclosure keeps its text and digest. The seeds are the disclosures of the test histories' operations, which are the
+// parts without dots.
 func FuzzParseDisclosure(f *testing.F) {
 	seen := map[string]bool{}
 	forEachHistoryStep(f, func(_ history, st step) {
@@ -118,7 +118,7 @@ func FuzzParseDisclosure(f *testing.F) {
 			t.Errorf("ParseDisclosure(%q) = %+v, want the same text and its digest", text, d)
 		}
 
-		// The URL of a strand lies below its provider's endpoint, whatever the strand's path is.
+		// A strand's URL stays under its provider's endpoint, whatever the strand's path is.
 		base := must(url.Parse("https://vault.example/v1/"))(t)
 		end := must(url.Parse(d.Strand.Endpoint(Endpoint{URL: base.String()})))(t)
 		if got := base.ResolveReference(end).String(); !strings.HasPrefix(got, base.String()) || got != end.String() {
@@ -240,8 +240,8 @@ func FuzzEndpointURL(f *testing.F) {
 			t.Fatalf("accepted %q, which parses as %+v, %v, want a canonical https URL with only host and path", s, u, err)
 		}
 
-		// The path of a strand is appended to the endpoint. The result must lie below the endpoint, however a
-		// URL library resolves it.
+		// A strand's path is appended to the endpoint. The result must stay under the endpoint, however a URL library resolves
+		// it.
 		to := u.ResolveReference(must(url.Parse("./s/8f3c/"))(t))
 		if to.String() != s+"s/8f3c/" || to.JoinPath("x").Host != u.Host || strings.Contains(to.Path, "/../") ||
 			strings.Contains(to.Path, "//") {

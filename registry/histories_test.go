@@ -16,49 +16,48 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/histories anew")
 
-// history is a file of testdata/histories. It tests one rule with complete signed texts. A file whose name
-// begins with valid has no text that is refused.
+// history is a file in testdata/histories, which tests one rule with complete signed objects. In a file whose name begins with
+// valid, every step is accepted.
 type history struct {
 	Rule           string       `json:"rule"`
 	Policy         string       `json:"policy"`         // the signed policy, in force from the beginning
-	ClusterVersion uint32       `json:"level,omitzero"` // the lowest cluster version at which the history holds
+	ClusterVersion uint32       `json:"level,omitzero"` // the lowest cluster version at which the history applies
 	Steps          []step       `json:"steps"`
-	End            []finalState `json:"end,omitempty"` // how the records stand after the last step
+	End            []finalState `json:"end,omitempty"` // the state of each record after the last step
 }
 
-// step is one text that is submitted, and the result that it must have. The text is an operation, a status or
-// an acceptance.
+// step is one submitted operation, status statement or acceptance, and its expected result.
 type step struct {
 	Time       Millis `json:"time"` // registry time, ms since 1970
 	Operation  string `json:"operation,omitempty"`
 	Status     string `json:"status,omitempty"`
 	Acceptance string `json:"acceptance,omitempty"`
 
-	Known      bool    `json:"known,omitempty"` // must give the first result and change nothing
+	Known      bool    `json:"known,omitempty"` // a duplicate: returns the original result and changes nothing
 	Error      Kind    `json:"error,omitempty"` // must be refused with this kind, and change nothing
-	Head       OpID    `json:"head,omitempty"`  // with conflict
+	Head       OpID    `json:"head,omitempty"`  // the head that a conflict error must name
 	Country    Country `json:"country,omitempty"`
 	RetryAfter int64   `json:"retryAfterMillis,omitempty"`
-	Says       string  `json:"says,omitempty"` // a part of this implementation's message; others may differ
+	Says       string  `json:"says,omitempty"` // a substring of our error message; other implementations may differ
 }
 
-// finalState is what a record must be like after the last step.
+// finalState is the expected state of a record after the last step.
 type finalState struct {
 	ID         ID        `json:"id"`
 	Status     Status    `json:"status"`
 	Head       OpID      `json:"head"`
 	Seq        uint64    `json:"seq"`
-	Version    uint64    `json:"version"` // seq of the operation whose record is in force
+	Version    uint64    `json:"version"` // seq of the operation that contains the current record
 	Undone     []uint64  `json:"undone,omitempty"`
 	FinalAt    Millis    `json:"finalAt,omitempty"`
 	Held       []Digest  `json:"held,omitempty"`
-	OrgStatus  OrgStatus `json:"standing,omitempty"` // of organisations
+	OrgStatus  OrgStatus `json:"standing,omitempty"` // organisations only
 	Epoch      uint64    `json:"epoch,omitempty"`
 	Accredited []Purpose `json:"accredited,omitempty"`
 	Accepted   []Digest  `json:"accepted,omitempty"`
 	Retired    []string  `json:"retired,omitempty"`
 	Withdrawn  []Digest  `json:"withdrawn,omitempty"`
-	Operations int       `json:"operations"` // held, undone ones too
+	Operations int       `json:"operations"` // the number of stored operations, including undone ones
 }
 
 // finalStateOf returns the current state of a record in the form of a history file.
@@ -125,7 +124,7 @@ func (st step) submitStatement(reg *memRegistry) (Outcome, error) {
 	return reg.SubmitAcceptance(a, st.Time)
 }
 
-// compare fails the test unless the step had the result that it names.
+// compare fails the test unless o and err are the step's expected result.
 func (st step) compare(t testing.TB, o Outcome, err error) {
 	t.Helper()
 	if st.Error == "" {
@@ -160,8 +159,7 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	}
 }
 
-// TestHistories makes every history again and compares it with its file. Then it submits the texts in the
-// file.
+// TestHistories regenerates every history from its scenario, compares it with its file, and then replays the file.
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join("testdata", "histories")
@@ -203,8 +201,8 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// playFile submits the texts of a history and checks the results. Like another implementation, it uses
-// nothing but the file.
+// playFile submits the steps of a history file and checks the results. It uses nothing but the file, as another implementation
+// would.
 func playFile(t *testing.T, name string, text []byte) {
 	var f history
 	check(t, json.Unmarshal(text, &f, json.RejectUnknownMembers(true)))
@@ -250,7 +248,7 @@ func playFile(t *testing.T, name string, text []byte) {
 	}
 }
 
-// snapshot returns a copy of everything that a registry knows, to find out whether a step changes it.
+// snapshot returns a copy of a registry's whole state, to detect whether a step changes it.
 func snapshot(reg *memRegistry) map[ID]any {
 	m := make(map[ID]any)
 	for id, c := range reg.records {
@@ -264,8 +262,8 @@ func snapshot(reg *memRegistry) map[ID]any {
 	return m
 }
 
-// wantRoundTrip checks that op, which was parsed from raw, is the same when ReplayOperation or ParseStored reads
-// it.
+// wantRoundTrip checks that op, which was parsed from raw, encodes to raw again, and that ReplayOperation and ParseStored return
+// the same operation.
 func wantRoundTrip(t testing.TB, op *Operation, raw []byte) {
 	t.Helper()
 	if !bytes.Equal(op.Bytes(), raw) {

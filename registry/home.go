@@ -2,11 +2,11 @@ package registry
 
 import "fmt"
 
-// Home says in which country a record lives now. The rules ask nothing else about that. With a nil
-// Home, each record lives in the country of its identifier, where it was born.
+// Home returns the country in which a record is currently registered. It is the rules' only source for that fact. A nil Home
+// assumes that each record is still in the country where it was created, which its identifier names.
 type Home func(ID) Country
 
-// Of returns the country of a record.
+// Of returns the country in which record id is currently registered. h may be nil.
 func (h Home) Of(id ID) Country {
 	if h == nil {
 		return id.Country()
@@ -14,7 +14,7 @@ func (h Home) Of(id ID) Country {
 	return h(id)
 }
 
-// Check refuses a record that does not live here. The error's kind is Misdirected.
+// Check returns a Misdirected error unless record id is currently registered in the country here.
 func (h Home) Check(id ID, here Country) error {
 	if c := h.Of(id); c != here {
 		return &Error{Kind: Misdirected, Country: c, Detail: fmt.Sprintf("%s belongs to country %s: this is the registry of %s",

@@ -33,9 +33,8 @@ func (c Country) UserAssigned() bool {
 	return c >= "xa" && c <= "xz" && c != "xk"
 }
 
-// OpID is the name of a signed object: "b" and 55 characters of base32. It is a hash of the
-// signing input, without the signature. So a second valid signature over the same content gives the same
-// name.
+// OpID names an operation or another signed object: "b" and 55 characters of base32. It is a hash of the JWS signing input,
+// without the signature, so a second valid signature over the same content has the same OpID.
 type OpID string
 
 // ParseOpID accepts only the canonical form. The error's kind is Invalid.
@@ -55,8 +54,8 @@ func (o OpID) Digest() [32]byte {
 // OpIDOf returns the name with this digest. It is the inverse of OpID.Digest.
 func OpIDOf(digest [32]byte) OpID { return OpID(jws.FormatName(digest)) }
 
-// ID is an identifier, did:dcann:<country>:<suffix>, always 69 characters. It stands for a person
-// or an organisation; the record says which.
+// ID identifies a passport or an organisation: did:dcann:<country>:<suffix>, always 69 characters. Only the record, and not the
+// ID, says which of the two it is.
 type ID string
 
 const (
@@ -81,11 +80,11 @@ func ParseID(s string) (ID, error) {
 	return ID(s), nil
 }
 
-// NewID returns the identifier of the record that the create operation named op makes.
+// NewID returns the identifier of the record that the create operation op creates in country c.
 func NewID(c Country, op OpID) ID { return ID(idPrefix + string(c) + ":" + string(op)) }
 
-// Country returns the country where the record was created, or "" if id has the wrong length.
-// A Home returns the country that is responsible for it now.
+// Country returns the country where the record was created, or "" if id has the wrong length. The record may have moved since:
+// see [Home].
 func (id ID) Country() Country {
 	if len(id) != idLength {
 		return ""
@@ -101,14 +100,14 @@ func (id ID) Create() OpID {
 	return OpID(id[len(idPrefix)+3:])
 }
 
-// SubjectKey stands for a record, a strand or the policy in the log and the map.
+// SubjectKey is the hash that identifies a record, a strand or the policy in the log and the map.
 type SubjectKey [32]byte
 
-// Subject returns the SHA-256 hash of the identifier. The journal names a passport only by this hash, so it
-// does not reveal the identifier.
+// Subject returns the SHA-256 hash of the identifier. The log refers to a passport only by this hash, so it does not reveal the
+// identifier.
 func (id ID) Subject() SubjectKey { return sha256.Sum256([]byte(id)) }
 
-// Digest is the SHA-256 hash of a disclosure in base64url, 43 characters (RFC 9901). A decoy is a random one.
+// Digest is the SHA-256 hash of a disclosure, as 43 characters of base64url (RFC 9901). A decoy is a random Digest.
 type Digest string
 
 // ParseDigest accepts 43 characters of canonical unpadded base64url. The error's kind is Invalid.
@@ -116,7 +115,7 @@ func ParseDigest(s string) (Digest, error) {
 	if len(s) != digestLength {
 		return "", invalid("digest has %d characters: expected %d of base64url", len(s), digestLength)
 	}
-	// The decoder skips line ends, which makes the result shorter.
+	// The decoder ignores newlines, so also check the decoded length.
 	var text [digestLength]byte
 	var sum [sha256.Size + 1]byte
 	copy(text[:], s)
@@ -141,8 +140,8 @@ func (d Digest) Bytes() (sum [32]byte) {
 // DigestOf returns the digest with these bytes. It is the inverse of Digest.Bytes.
 func DigestOf(sum [32]byte) Digest { return Digest(base64.RawURLEncoding.EncodeToString(sum[:])) }
 
-// Millis is registry time in milliseconds since 1970 UTC. All journal entries of one Raft entry have the same
-// time. Those of a later Raft entry have a later one.
+// Millis is registry time in milliseconds since 1970 UTC. All log entries written by one Raft entry have the same time, and a
+// later Raft entry has a strictly later time.
 type Millis int64
 
 // MillisOf converts t to registry time and drops fractions of a millisecond.

@@ -12,7 +12,8 @@ var (
 	abnfElement = regexp.MustCompile(`^(\d*)(?:%s"(.*)"|%x(..)-(..)|([a-z0-9-]+))$`)
 )
 
-// patternOf translates a rule in the part of ABNF that the method's specification uses into a regular expression.
+// patternOf translates an ABNF rule into a regular expression. It supports only the ABNF that the DID method's specification
+// uses.
 func patternOf(t *testing.T, rules map[string]string, name string) string {
 	pattern := ""
 	for element := range strings.FieldsSeq(rules[name]) {
@@ -34,7 +35,8 @@ func patternOf(t *testing.T, rules map[string]string, name string) string {
 	return "(?:" + pattern + ")"
 }
 
-// The grammar and ParseID must agree on the page's example, and on each text that differs from it in one character.
+// The ABNF grammar in did-method.md and ParseID must agree on the page's example, and on every string that differs from the
+// example in one character.
 func TestMethodGrammarAgreesWithParser(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/reference/did-method.md")

@@ -33,7 +33,7 @@ func TestUserAssigned(t *testing.T) {
 	}
 }
 
-// An identifier that was never parsed must not make the process panic.
+// The methods of a malformed ID must not panic.
 func TestUnparsedID(t *testing.T) {
 	t.Parallel()
 	for _, id := range []ID{"", "did:dcann:fr:b", "x"} {
@@ -41,7 +41,7 @@ func TestUnparsedID(t *testing.T) {
 			t.Errorf("ID %q: got country %q and create %q, want both empty", id, id.Country(), id.Create())
 		}
 
-		// Such an identifier has no country, so the registry of fr is not its home.
+		// A malformed ID has no country, so the registry of fr reports it as misdirected.
 		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
 

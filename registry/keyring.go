@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// retirementLag is how long news of a retirement may take to reach another country or a gate. A proof is good
-	// for 5 minutes; the rest is for their clocks.
+	// retirementLag is how long another country or a gate may take to learn that a key was retired. A proof is valid for 5
+	// minutes, and the rest allows for clock skew.
 	retirementLag = 10 * time.Minute
 
-	// widestSkew is the most that any policy lets iat differ from the registry's clock.
+	// widestSkew is the largest difference between iat and the registry's clock that any policy may allow.
 	widestSkew = time.Hour
 )
 
-// Keyring has all keys that the operations of an organisation have listed, without the operations that were
-// undone. It says which signatures count. The oldest key comes first. An id can occur more than once.
+// Keyring holds every key that an organisation has ever listed, oldest first, ignoring undone operations. It determines which of
+// the organisation's signatures are valid. A key ID can occur more than once.
 type Keyring []KeySpan
 
-// KeySpan is a key under one id, with the time in which it signs.
+// KeySpan is a key, its ID, and the period in which its signatures are valid.
 type KeySpan struct {
 	ID   string       `json:"id"`
 	Key  jws.Multikey `json:"key"`
 	From Millis       `json:"from"` // registry time at which it was first listed
 
-	// Until is the registry time at which the key was retired, or 0 while it is in use. Of a stolen key it is
-	// the declared time of the theft, or 0 if nothing that it signed counts.
+	// Until is the registry time at which the key was retired, or 0 while it is in use. For a stolen key, it is the declared time
+	// of the theft, or 0 if all its signatures are void.
 	Until  Millis `json:"until,omitzero"`
 	Stolen bool   `json:"stolen,omitzero"`
 }
@@ -35,14 +35,14 @@ type KeySpan struct {
 // InUse reports whether the key is listed and not retired.
 func (s KeySpan) InUse() bool { return s.Until == 0 && !s.Stolen }
 
-// keyEnd is the last word of a history on one key, under whatever id.
+// keyEnd records whether and when a key was retired or stolen, according to the latest operation and regardless of key ID.
 type keyEnd struct {
 	retired *int64
 	until   Millis
 	stolen  bool
 }
 
-// KeyringOf returns the keyring after these operations, which are all of one organisation, in order.
+// KeyringOf builds an organisation's keyring from its operations, which must be in order.
 func KeyringOf(operations []Accepted) (ring Keyring) {
 	type name struct {
 		id  string
@@ -64,7 +64,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // unless it is listed again below
+			if k.Retired == nil { // assume that it was removed; the next loop corrects that
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}
@@ -90,7 +90,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 	return ring
 }
 
-// after returns the end of a key that o lists as k. A deactivation retires the keys in use.
+// after returns the key's state after operation o, which lists the key as k. A deactivation retires the keys in use.
 func (e keyEnd) after(k Key, o Accepted) keyEnd {
 	switch {
 	case k.Retired == nil && o.Operation.Record == nil:
@@ -105,8 +105,8 @@ func (e keyEnd) after(k Key, o Accepted) keyEnd {
 	return keyEnd{retired: k.Retired, until: o.Time}
 }
 
-// Keyring returns the keys that an organisation has and had. It is nil for a passport. It must not be modified.
-// Like InForce, it may be called concurrently while nothing is applied.
+// Keyring returns an organisation's current and former keys, or nil for a passport. The result must not be modified. Like
+// InForce, Keyring is safe for concurrent use while nothing is being applied.
 func (r *Replay) Keyring() Keyring {
 	if r.keyring == nil {
 		return nil
@@ -119,7 +119,7 @@ func (r *Replay) Keyring() Keyring {
 	return ring
 }
 
-// At returns the keys that count for a text that its signer has dated t, such as a receipt.
+// At returns the keys that are valid for a message, such as a receipt, that its signer has dated t.
 func (ring Keyring) At(t time.Time) Keyring {
 	at := MillisOf(t)
 	return slices.DeleteFunc(slices.Clone(ring), func(s KeySpan) bool {
@@ -127,8 +127,8 @@ func (ring Keyring) At(t time.Time) Keyring {
 	})
 }
 
-// counts reports whether a signature that was made between earliest and latest counts. Doubt speaks for a retired
-// key, and against a stolen one.
+// validBetween reports whether a signature made at some time between earliest and latest is valid. If the key's end falls within
+// that range, the signature is valid for a retired key, and invalid for a stolen key.
 func (s KeySpan) counts(latest, earliest Millis) bool {
 	if s.Stolen {
 		return latest < s.Until
@@ -136,20 +136,20 @@ func (s KeySpan) counts(latest, earliest Millis) bool {
 	return s.Until == 0 || earliest <= s.Until
 }
 
-// Logged says when and how a provider's statement has entered the log of the passport's country.
+// Logged says when and how a provider's acceptance or withdrawal entered the log of the passport's country.
 type Logged struct {
 	Time    Millis
-	Abroad  bool // the provider lives in another country, whose proof may have been some minutes old
-	Carried bool // it came with the passport: Time is that of the arrival, and only iat tells its age
+	Abroad  bool // the provider is foreign, so the proof of its keys may have been minutes old
+	Carried bool // it moved with the passport: Time is the arrival time, and only iat dates it
 }
 
-// Logged describes a statement about a strand of this passport that has entered the log of country here at t.
+// Logged returns the Logged for a, an acceptance of one of this passport's strands, which country here logged at time t.
 func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 	return Logged{Time: t, Abroad: a.Iss.Country() != here,
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}
 }
 
-// Counts reports whether a key of the ring has signed a, and was entitled to when a was logged.
+// Counts reports whether the acceptance is valid: it is signed by a key of the ring that was valid when it was logged.
 func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
 	latest := logged.Time
 	earliest := logged.Time

@@ -2,12 +2,12 @@ package registry
 
 import "time"
 
-// MaxStaleness is the limit for bounded reads: a node that has not heard from the leader for
-// longer refuses them. Both the HTTP contract (registry/wire) and the Raft node (node/cluster) use it.
+// MaxStaleness is how stale a bounded read may be: a node that has not heard from the leader for longer rejects such reads. Both
+// registry/wire and node/cluster use it.
 const MaxStaleness = 5 * time.Second
 
-// Limits of the parts of a record (FORMAT.md, "Records"). They are part of the contract, not settings. A changed
-// limit is a changed rule, so it needs a new cluster version.
+// Size limits of a record (FORMAT.md, "Records"). They are part of the format, and not configurable. Changing a limit changes the
+// rules, so it needs a new cluster version.
 const (
 	MaxRotation  = 5
 	MaxKeys      = 16
@@ -15,12 +15,12 @@ const (
 	MaxTags      = 16
 	MaxClasses   = 16  // terms in one list of classes or purposes
 	MaxEndpoints = 8   // per provider
-	MaxUses      = 32  // per recipient
+	MaxUses      = 32  // per company
 	MaxName      = 200 // bytes of an organisation's name
 	MaxURL       = 512 // bytes of an endpoint's URL
 )
 
-// Limits of signed texts, in bytes, checked before they are parsed.
+// Size limits of signed objects, in bytes, checked before parsing.
 const (
 	MaxPayload   = 8 << 10  // decoded JWS payload of an operation
 	MaxOperation = 32 << 10 // whole SD-JWT of an operation, as sent

@@ -17,74 +17,72 @@ const (
 	Active      Status = "active"
 	Deactivated Status = "deactivated"
 	Erased      Status = "erased"
-	Moved       Status = "moved" // closed by a country that it has left
+	Moved       Status = "moved" // closed here, after a move to another country
 )
 
-// Lineage is what the rules need to know of a record's history to judge its next operation. Its size does not
-// grow with the length of the history. It is a value: Check does not change it, and Verified.Next returns the
-// next one.
+// Lineage is the summary of a record's history that is needed to validate the record's next operation. Its size does not grow
+// with the length of the history. Check does not modify it; Verified.Next returns the updated Lineage.
 type Lineage struct {
 	ID      ID
 	Kind    RecordKind
 	Status  Status
 	Head    OpID
-	Seq     uint64 // seq of the head; undone operations count too
+	Seq     uint64 // seq of the head; the numbering includes undone operations
 	Created Millis
 	Updated Millis // registry time of the head
 
-	// RecordSeq is the seq of the operation that carries the record in force. That is the head or, if the
-	// head is a deactivation, the operation before it. An erased record has none in force.
+	// RecordSeq is the seq of the operation that contains the current record: the head or, if the head is a deactivation, the
+	// operation before it. An erased record has no current record.
 	RecordSeq uint64
 
-	// Stack has the operations that stand (see EffectiveOperation), oldest first, without the create. The next
-	// operation removes the ones that are older than the recovery window.
+	// Stack holds the operations that have not been undone, oldest first, without the create. Each new operation drops those that
+	// are older than the recovery window.
 	Stack []EffectiveOperation
 
-	// Recent has the operations that count for quotas, oldest first. The next operation removes the ones that
-	// are at least 24 hours old.
+	// Recent holds the operations that count towards quotas, oldest first. Each new operation drops those that are at least 24
+	// hours old.
 	Recent []Counted
 
-	// Moves has the transfers of a passport, oldest first. An erased passport keeps only where it lived last.
+	// Moves holds a passport's moves between countries, oldest first. An erased passport keeps only the last move.
 	Moves []Move
 }
 
-// EffectiveOperation is an operation on the stack: accepted and not undone.
+// EffectiveOperation is an element of Lineage.Stack: an operation that was accepted and has not been undone.
 type EffectiveOperation struct {
 	Op     OpID
 	Act    Act
 	Seq    uint64
 	Time   Millis // registry time
 	Signer jws.Multikey
-	Base   uint64 // seq of the operation that carries the base, the record before this one
-	Strong bool   // signed by the first key of the base, so no key outranks it
+	Base   uint64 // seq of the operation that contains the base: the record before this operation
+	Strong bool   // signed by the base's strongest rotation key, so it cannot be undone
 
-	// First is the first key of the base; it is empty if Strong. Once First has signed an operation above
-	// this one, this one can no longer be undone, because no key outranks First.
+	// First is the base's strongest rotation key, or empty if Strong. Once First has signed a later operation on the stack, this
+	// operation can no longer be undone, because no key outranks First.
 	First jws.Multikey
 }
 
-// Env is what Check needs beside the operation and the lineage.
+// Env holds the inputs of Lineage.Check other than the operation and the lineage.
 type Env struct {
 	Home   Home
-	Now    Millis // the entry's registry time
+	Now    Millis // the registry time of the operation's log entry
 	Clock  Millis // the leader's clock, which iat is compared with; 0 means Now
 	Policy *Policy
 
-	// CountUndone keeps undone operations in the quotas, as a registry below cluster version 7 does.
+	// CountUndone makes undone operations count towards quotas, as they do below cluster version 7.
 	CountUndone bool
 
-	// InForce is the record in force. It is nil for a create and for an erased record.
+	// InForce is the current record. It is nil for a create and for an erased record.
 	InForce *Record
-	// RecordAt returns the record that the operation with this seq carried. Check calls it only for a
-	// recover, with the Base of an EffectiveOperation.
+	// RecordAt returns the record contained in the operation with this seq. Check calls it only for a recover operation, with the
+	// Base of an EffectiveOperation.
 	RecordAt func(seq uint64) (*Record, error)
-	// Held returns the disclosure that the registry holds for a digest of this record. ok is false if it
-	// holds none.
+	// Held returns the disclosure that the registry stores for one of this record's digests, or false if it stores none.
 	Held func(Digest) (Disclosure, bool)
 }
 
-// Verified is an operation that passed Lineage.Check. Only Check makes one with an operation in it. So an
-// unchecked operation cannot be applied by mistake.
+// Verified is an operation that has passed Lineage.Check. Only Check can create a non-empty Verified, so an unchecked operation
+// cannot be applied by mistake.
 type Verified struct {
 	op     *Operation
 	next   Lineage
@@ -97,16 +95,15 @@ func (v Verified) Operation() *Operation { return v.op }
 // Next returns the lineage after the operation.
 func (v Verified) Next() Lineage { return v.next }
 
-// Undone returns the operations that a recover took off the stack, oldest first.
+// Undone returns the operations that this operation undoes, oldest first. It is empty unless the operation is a recover.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check judges op against the lineage l of its record, in the order given in registry/FORMAT.md from status 421 on. l is nil
-// if there is no such record. ParseOperation has checked the form before. The caller must also look for op
-// among the known operations (status 200), after CheckHome and before Check. Check does no I/O except through
-// env.
+// Check validates op, a result of ParseOperation, against l, the lineage of its record. l is nil if there is no such record. The
+// checks run in the order given in registry/FORMAT.md, from HTTP status 421 on. The caller must detect duplicate operations
+// (status 200), after Home.Check and before Check. Check does no I/O except through env.
 //
-// The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature
-// or Quota (with RetryAfter). An error of env.RecordAt is returned as it is.
+// The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature or Quota (with
+// RetryAfter). An error from env.RecordAt is returned unchanged.
 func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	if err := env.Home.After(l).Check(op.ID, env.Policy.Country); err != nil {
 		return Verified{}, err
@@ -139,9 +136,9 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	return v, nil
 }
 
-// Hopeless returns an error if op is a create that no registry can ever accept: it is not signed by a
-// rotation key of its own, or the signature is bad. For any other act it returns nil, because only a create
-// names the keys that may sign it. The error's kind is Forbidden or BadSignature.
+// Hopeless returns an error if op is a create that no registry can ever accept, because its signer is not one of the new record's
+// rotation keys or its signature is bad. It returns nil for other operations, whose signers can only be checked against the
+// state. The error's kind is Forbidden or BadSignature.
 func (op *Operation) Hopeless() error {
 	switch {
 	case op.Act != Create:
@@ -156,7 +153,7 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 	switch {
 	case l != nil && l.Status == Erased:
 		return Verified{}, Errorf(Gone, "%s was erased", op.ID)
-	case l != nil: // the caller looks for known operations first, so this should not happen
+	case l != nil: // unexpected: the caller has already checked for duplicates
 		return Verified{}, &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf("%s exists already", op.ID)}
 	}
 
@@ -177,7 +174,7 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 	return Verified{op: op, next: next}, nil
 }
 
-// checkPlace checks whether op continues the history of its record (statuses 404, 410, 409, 400).
+// checkContinuation checks that op may follow the record's latest operation (HTTP statuses 404, 410, 409 and 400).
 func (l *Lineage) checkPlace(op *Operation) error {
 	switch {
 	case l == nil:
@@ -200,9 +197,8 @@ func (l *Lineage) checkPlace(op *Operation) error {
 	return nil
 }
 
-// extend checks whether op's signer is entitled to op, and returns the lineage after it. It also returns the
-// record that op is based on: the record in force or, for a recover, the record below the operations that it
-// undoes.
+// extend checks that op's signer is authorised, and returns the lineage after op. It also returns the record that op is based on:
+// the current record or, for a recover, the record before the operations that it undoes.
 func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err error) {
 	if op.Act == Erase {
 		v.op = op
@@ -257,8 +253,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	return v, base, nil
 }
 
-// undoable returns a copy of the part of the stack inside the recovery window. An operation exactly as old as
-// the window is still inside.
+// undoable returns a copy of the operations on the stack that are within the recovery window. The window includes its end.
 func (l *Lineage) undoable(env Env) []EffectiveOperation {
 	from := slices.IndexFunc(l.Stack, func(s EffectiveOperation) bool { return env.Now <= s.Time.Add(env.Policy.Window()) })
 	if from < 0 {
@@ -267,8 +262,8 @@ func (l *Lineage) undoable(env Env) []EffectiveOperation {
 	return slices.Clone(l.Stack[from:])
 }
 
-// takeOff splits the stack at op.Undo. It checks whether op's signer outranks the signer of every operation
-// that op takes off, by the rotation of op.Undo's base.
+// splitAtUndo splits the stack into the operations before op.Undo and those that op undoes. It checks that op's signer outranks
+// the signer of every undone operation, using the rotation keys of the record before op.Undo.
 func takeOff(stack []EffectiveOperation, op *Operation, env Env) (rest, undone []EffectiveOperation, base *Record, err error) {
 	at := slices.IndexFunc(stack, func(s EffectiveOperation) bool { return s.Op == op.Undo })
 	if at < 0 {
@@ -315,9 +310,8 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 	return nil
 }
 
-// FinalAt returns the time until which a stronger key can still undo operations of the record. ok is false if
-// there is nothing to undo. At exactly this millisecond undoing is still possible. The
-// time may be past: callers compare it with their clock, and do not show a past one.
+// FinalAt returns the last millisecond at which a stronger key can still undo an operation of the record, or false if no
+// operation can be undone. The time may be in the past: callers should compare it with their clock, and not display it then.
 func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 	for s := range l.outranked() {
 		return s.Time.Add(window), true
@@ -325,8 +319,8 @@ func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 	return 0, false
 }
 
-// Undoable returns the operations that some key can still undo at now, oldest first. Whoever undoes one may
-// bring back the record at its Base.
+// Undoable returns the operations that some key can still undo at time now, oldest first. Undoing an operation may restore the
+// record at its Base.
 func (l *Lineage) Undoable(now Millis, window time.Duration) (some []EffectiveOperation) {
 	for s := range l.outranked() {
 		if now <= s.Time.Add(window) {
@@ -348,11 +342,11 @@ func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Effec
 	return oldest, ok
 }
 
-// outranked yields the operations of the stack that some key could undo, apart from the time, newest first. To undo one,
-// the key must also undo all operations above it. That is impossible once the first key of its base has signed one of them.
+// outranked yields the operations on the stack that some key could undo, ignoring the recovery window, newest first. Undoing an
+// operation also undoes all later ones, which is impossible once its base's strongest key has signed any of them.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
-		var signers []jws.Multikey // of this operation and those above it
+		var signers []jws.Multikey // the signers of this and all later operations
 		for i := len(l.Stack) - 1; i >= 0; i-- {
 			s := &l.Stack[i]
 			if !slices.Contains(signers, s.Signer) {
@@ -365,10 +359,9 @@ func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	}
 }
 
-// checkAgainstState makes the checks that need more than the operation itself. The kind never changes.
-// Retired keys are compared with the base record. The ids of strands must be unique, also among the
-// disclosures that the registry already holds. These checks run after the signature check. Otherwise, anybody
-// could learn from their errors what the registry holds.
+// checkAgainstState runs the checks that need the stored state. The record's kind must not change, retirement times must match
+// the base record, and strand IDs must be unique, including among the stored disclosures. It must run after the signature check,
+// or anybody could learn from its errors what the registry stores.
 func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error {
 	if op.Record == nil {
 		return nil
@@ -401,9 +394,9 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks the times of retired keys. Such a time is not in the future, and does not
-// change while the key is listed. before is the base record, and nil for a create. For a recover, it is the
-// record below the operations that it undoes. Otherwise a thief could retire the holder's keys for good.
+// checkRetired checks that no key's retirement time is in the future or differs from its retirement time in before. before is the
+// base record, or nil for a create. For a recover, it is the record before the undone operations, so that a thief cannot retire
+// the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {
@@ -426,8 +419,8 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 	return nil
 }
 
-// checkIat compares iat with clock, the leader's clock, or with now if clock is 0. now is registry time. If a
-// leader's clock was once ahead, registry time may stay ahead for a long time.
+// checkIat compares iat with clock, the leader's clock, or with now, the registry time, if clock is 0. The leader's clock is
+// preferred because registry time can stay ahead long after a leader's clock ran fast.
 func checkIat(iat int64, clock, now Millis, p *Policy) error {
 	if clock == 0 {
 		clock = now

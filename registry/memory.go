@@ -6,26 +6,26 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Memory remembers which signed texts have passed their checks, for a reader who verifies the same histories again and again.
-// Each check depends only on the bytes that its hash covers, so a Memory changes no result. It may forget at any time, and must
+// Memory is a cache of signed objects that have passed verification, for a client that verifies the same histories repeatedly.
+// Each key is a hash of all the inputs of a check, so a Memory never changes a result. It may evict entries at any time, and must
 // be safe for concurrent use.
 //
-// A registry must use none: how long it takes to refuse an acceptance must not depend on what it has seen before.
+// A registry must not use a Memory: the time that it takes to reject an acceptance must not depend on what it has seen before.
 type Memory interface {
 	Has(check [sha256.Size]byte) bool
 	Add(check [sha256.Size]byte)
 }
 
-// checkOf names the check of a signed text. key is empty if the text names its own.
+// checkOf returns the Memory key for verifying text with key. key is empty if text itself names the signer's key.
 func checkOf(key jws.Multikey, text []byte) (check [sha256.Size]byte) {
 	h := sha256.New()
-	h.Write([]byte(key + "\n")) // a valid key has no line end
+	h.Write([]byte(key + "\n")) // unambiguous, because a valid key contains no newline
 	h.Write(text)
 	h.Sum(check[:0])
 	return check
 }
 
-// ParseRemembering is Parse. It does not repeat the checks of an operation that has passed them all. m may be nil.
+// ParseRemembering is like Parse, but skips the checks if m records that the operation has passed them. m may be nil.
 func (r *Replay) ParseRemembering(raw []byte, m Memory) (*Operation, error) {
 	if m == nil {
 		return r.Parse(raw)
@@ -42,7 +42,7 @@ func (r *Replay) ParseRemembering(raw []byte, m Memory) (*Operation, error) {
 	return op, err
 }
 
-// ParseAcceptanceRemembering is ParseAcceptance. The result does not verify a signature again that m knows. m may be nil.
+// ParseAcceptanceRemembering is like ParseAcceptance, but the result caches successful signature checks in m. m may be nil.
 func ParseAcceptanceRemembering(raw []byte, m Memory) (*Acceptance, error) {
 	a, err := ParseAcceptance(raw)
 	if err == nil {
@@ -51,7 +51,7 @@ func ParseAcceptanceRemembering(raw []byte, m Memory) (*Acceptance, error) {
 	return a, err
 }
 
-// verifyWith checks the signature of a statement, unless its memory knows that it is good.
+// verifyWith verifies the statement's signature with key, unless s.memory records that it is valid.
 func (s *Statement) verifyWith(key jws.PublicKey) error {
 	if s.memory == nil {
 		return s.message.Verify(key)

@@ -10,7 +10,7 @@ func newMemRegistry(p *Policy) *memRegistry {
 	return &memRegistry{policy: p, records: make(map[ID]*Replay)}
 }
 
-// replayOf returns the replay of a record, which is empty if there is no such record.
+// replayOf returns a record's Replay, or an empty Replay if there is no such record.
 func (reg *memRegistry) replayOf(id ID) *Replay {
 	if r := reg.records[id]; r != nil {
 		return r

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// model is a second, very simple implementation of the rules in registry/DESIGN.md. It keeps all operations of all
-// records for ever, and computes everything else from them each time. It gets the contents of operations, not
-// their bytes.
+// model is a simple reference implementation of the rules in registry/DESIGN.md. It keeps every operation of every record, and
+// recomputes everything else from them on each call. It works on parsed operations, not on their bytes.
 type model struct {
 	country Country
 	records map[ID]*modelRecord
@@ -15,19 +14,19 @@ type model struct {
 
 type modelRecord struct {
 	accepted []*modelOp
-	stack    []*modelOp // the operations that stand, the create first
+	stack    []*modelOp // the operations that were not undone, starting with the create
 	erased   bool
-	held     map[Digest]string // strand ids of the disclosures held
+	held     map[Digest]string // strand ID of each retained disclosure
 }
 
 type modelOp struct {
 	Content
 	name   OpID
-	signer string // the key
+	signer string // the signer's Multikey
 	forged bool
-	sent   map[Digest]string // strand ids of its disclosures
+	sent   map[Digest]string // strand ID of each disclosure sent with the operation
 	time   Millis
-	base   *modelOp // the operation that carries the base; nil for a create
+	base   *modelOp // the operation that contains the previous record; nil for a create
 
 	refunded   bool // it was undone, and no longer counts towards the quotas
 	gaveRefund bool // it is a recover that has refunded quota
@@ -39,8 +38,8 @@ const (
 	modelKnown  = Kind("known")
 )
 
-// submit does what Submit does. It returns "" if op is accepted, modelKnown if op was accepted before, or the
-// kind of the refusal.
+// submit is the model's version of memRegistry.Submit. It returns "" if op is accepted, modelKnown if op is a duplicate, or the
+// error's kind.
 func (m *model) submit(op *modelOp, now Millis) Kind {
 	if op.ID.Country() != m.country {
 		return Misdirected
@@ -65,8 +64,7 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	return ""
 }
 
-// validate makes the checks in the order given in registry/FORMAT.md, for an operation that was not accepted before. It returns
-// the kind of the refusal, or "".
+// validate checks a new operation in the order given in registry/FORMAT.md. It returns the error's kind, or "".
 func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	switch {
 	case r == nil && op.Act != Create:
@@ -113,8 +111,7 @@ func rotation(op *modelOp) []string {
 	return names
 }
 
-// rank returns a signer's place among the rotation keys in op's record. A signer that is not among them gets
-// noRank.
+// rank returns the signer's index among the rotation keys in op's record, or noRank.
 func rank(op *modelOp, signer string) int {
 	if i := slices.Index(rotation(op), signer); i >= 0 {
 		return i
@@ -126,7 +123,7 @@ func rank(op *modelOp, signer string) int {
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
 func (r *modelRecord) last() *modelOp { return r.accepted[len(r.accepted)-1] }
 
-// inForce returns the operation whose record is in force.
+// inForce returns the operation that contains the current record.
 func (r *modelRecord) inForce() *modelOp {
 	if r.top().Act == Deactivate {
 		return r.stack[len(r.stack)-2]
@@ -139,7 +136,7 @@ func (r *modelRecord) stackIndex(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
 
-// entitled reports whether op's signer may do op now.
+// entitled reports whether op's signer is authorised to sign op at time now.
 func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	switch op.Act {
 	case Recover:
@@ -152,7 +149,7 @@ func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	return rank(r.inForce(), op.signer) < noRank
 }
 
-// outranks reports whether signer may undo the operation at index at of the stack and all later ones.
+// outranks reports whether signer may undo r.stack[at] and all later operations.
 func (r *modelRecord) outranks(signer string, at int) bool {
 	base := r.stack[at].base
 	mine := rank(base, signer)
@@ -164,7 +161,7 @@ func (r *modelRecord) outranks(signer string, at int) bool {
 	return mine < noRank
 }
 
-// consistent makes the checks of a record that need the record before it, or the held disclosures.
+// consistent checks op's record against the previous record and the retained disclosures.
 func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return true
@@ -272,8 +269,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota takes undone and all later operations out of the quotas. Three recovers a day may do that, or six if they
-// leave nothing that can be undone.
+// refundQuota removes the operation undone and all later ones from the quotas. Only three recovers a day get a refund, or six if
+// they leave nothing that can be undone.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {
@@ -299,7 +296,7 @@ func (r *modelRecord) dropUnreferenced(now Millis) {
 	}
 }
 
-// refers reports whether d is in the record in force, or in one that a recover could bring back.
+// refers reports whether d is in the current record, or in a record that a recover could restore.
 func (r *modelRecord) refers(d Digest, now Millis) bool {
 	if slices.Contains(r.inForce().Record.Strands, d) {
 		return true
@@ -313,7 +310,7 @@ func (r *modelRecord) refers(d Digest, now Millis) bool {
 	return false
 }
 
-// undoable reports whether any rotation key could still undo the operation at index at of the stack.
+// undoable reports whether any rotation key could still undo r.stack[at].
 func (r *modelRecord) undoable(at int, now Millis) bool {
 	return now-r.stack[at].time <= modelWindow &&
 		slices.ContainsFunc(rotation(r.stack[at].base), func(k string) bool { return r.outranks(k, at) })

@@ -9,26 +9,25 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A passport moves to another country in three steps. Its holder signs a transfer, which a
-// stronger key can undo. When the recovery window is over, the source closes the passport. The holder then
-// brings the proof of that to the destination, with an Arrival. Between the last two steps nobody can change
-// it.
+// A passport moves to another country in three steps. Its holder signs a transfer, which a stronger key can undo. When the
+// recovery window is over, the source registry closes the passport. The holder then submits an Arrival, with proof of the
+// closing, to the destination registry. Between the last two steps, the passport cannot be changed.
 
-// Limits of moves.
+// Limits on moving a passport to another country.
 const (
-	MaxMoves = 4 // of one passport
+	MaxMoves = 4 // per passport
 
-	// MaxMovingBytes is how long all operations of a passport may be together, without disclosures, for it to
-	// move. That is about 3,000 usual ones.
+	// MaxMovingBytes is the largest total size of a passport's operations, without disclosures, that still allows a move. That is
+	// about 3,000 typical operations.
 	MaxMovingBytes = 4 << 20
 )
 
-// Move is a transfer that was not undone.
+// Move is a passport's move to another country, begun by a transfer operation that was not undone.
 type Move struct {
-	Seq     uint64 // of the transfer
+	Seq     uint64 // seq of the transfer operation
 	To      Country
-	Closed  Millis // registry time of the source; 0 while the source is still the home
-	Arrived Millis // registry time of the destination; 0 until then, and at the source
+	Closed  Millis // when the source closed the passport, in its registry time; 0 until then
+	Arrived Millis // arrival, in the destination's registry time; 0 until then, and always at the source
 }
 
 // LastMove returns the newest move, or the zero Move. l can be nil.
@@ -39,7 +38,8 @@ func (l *Lineage) LastMove() Move {
 	return l.Moves[len(l.Moves)-1]
 }
 
-// Leaving reports whether the head is a transfer that the source has not closed yet. l can be nil.
+// Leaving reports whether the latest operation is a transfer, and the source registry has not closed the passport yet. l can be
+// nil.
 func (l *Lineage) Leaving() bool { return l.LastMove().To != "" && l.LastMove().Closed == 0 }
 
 // closedMoves returns the moves that can no longer be undone. l can be nil.
@@ -57,7 +57,7 @@ func (l *Lineage) closedMoves() []Move {
 	return l.Moves[:n:n]
 }
 
-// After returns a Home that also knows where the record of l has moved. l can be nil.
+// After returns a Home that is like h, but reflects the moves in l, the lineage of one record. l can be nil.
 func (h Home) After(l *Lineage) Home {
 	moves := l.closedMoves()
 	if moves == nil {
@@ -71,7 +71,8 @@ func (h Home) After(l *Lineage) Home {
 	}
 }
 
-// movesAfter returns the moves that stand after op. Only a recover can follow a transfer, and that undoes it.
+// movesAfter returns the value of l.Moves after op. A pending transfer is dropped, because only a recover that undoes it can
+// follow it.
 func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	switch moves := l.closedMoves(); {
 	case op.Act != Transfer:
@@ -87,7 +88,7 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	}
 }
 
-// Close returns the lineage after the source has closed the passport at now. The error's kind is Conflict.
+// Close returns the lineage after the source registry has closed a moving passport at time now. The error's kind is Conflict.
 func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 	if !l.Leaving() {
 		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
@@ -111,22 +112,23 @@ func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 // TypArrival is the JWS type of an Arrival.
 const TypArrival = "dcann-arrival+jwt"
 
-// ArrivalContent is the payload of a holder's request that the destination take a closed passport.
+// ArrivalContent is the payload of an Arrival.
 type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
-	From Country `json:"from"` // the source
-	Seal Digest  `json:"seal"` // root of the source's map in the seal that proves the closing
+	From Country `json:"from"` // the source country
+	Seal Digest  `json:"seal"` // the map root in the source's seal that proves the closing
 	Iat  int64   `json:"iat"`
 }
 
-// Sign returns the signed statement. signer is a key of the rotation in the transfer's record.
+// Sign returns the signed statement. signer must be a rotation key of the record in the transfer operation.
 func (c ArrivalContent) Sign(signer jws.Signer) (jws.Message, error) {
 	c.V = 1
 	return signStatement(signer, string(signer.Public().Multikey()), TypArrival, c)
 }
 
-// Arrival is an arrival statement of the right form. CheckSigner reports a bad signature. It is immutable.
+// Arrival is a holder's request that the destination registry accept a passport that the source registry has closed. It is
+// well-formed, but only CheckSigner reports whether its signature is valid. An Arrival is immutable.
 type Arrival struct {
 	Statement
 	ArrivalContent
@@ -164,7 +166,8 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 	return a, nil
 }
 
-// CheckSigner checks that a key of this rotation has signed. The error's kind is Forbidden or BadSignature.
+// CheckSigner checks that the arrival has a valid signature by one of the keys in rotation. The error's kind is Forbidden or
+// BadSignature.
 func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 	if !slices.Contains(rotation, a.Signer) {
 		return Errorf(Forbidden, "the passport's arrival statement is signed by %s: "+
@@ -173,12 +176,11 @@ func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 	return a.signature
 }
 
-// Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the
-// Policy of the destination. The caller compares a.Seal with the proof of the closing.
+// Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the destination's Policy.
+// The caller must compare a.Seal with the proof of the closing.
 //
-// The error's kind is Conflict if the passport is not closed, Misdirected if it goes elsewhere, and
-// Unavailable while the destination's time is before the source's. Otherwise it is Invalid, Forbidden or
-// BadSignature.
+// The error's kind is Conflict if the passport is not closed, Misdirected if it is moving to another country, and Unavailable
+// while the destination's time is before the closing. Otherwise it is Invalid, Forbidden or BadSignature.
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
 	case l == nil || l.ID != a.Sub:
@@ -218,7 +220,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	return next, nil
 }
 
-// Source returns the country that the passport leaves with Moves[n].
+// Source returns the source country of the move l.Moves[n].
 func (l *Lineage) Source(n int) Country {
 	if n == 0 {
 		return l.ID.Country()
@@ -226,12 +228,12 @@ func (l *Lineage) Source(n int) Country {
 	return l.Moves[n-1].To
 }
 
-// Step is one entry of a passport's history, in the log of whichever country.
+// Step is one log entry in a passport's history, which can span the logs of several countries.
 type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
-	Seq     uint64    // of the operation, or of the move's transfer
-	Move    int       // index in Moves of the move that this step is of, or that comes next
+	Seq     uint64    // seq of the operation, or of the move's transfer
+	Move    int       // index in Lineage.Moves of this step's move; for an operation, of the next move
 }
 
 // Steps yields the history of a passport that is not erased, oldest first.
@@ -258,7 +260,7 @@ func (l *Lineage) Steps() iter.Seq[Step] {
 	}
 }
 
-// Close records that the source has closed the passport. The error is that of Lineage.Close.
+// Close records that the source registry has closed the moving passport. It returns the error from Lineage.Close.
 func (r *Replay) Close(now Millis) error {
 	next, err := r.lineage.Close(now, r.Window())
 	if err == nil {
@@ -267,7 +269,7 @@ func (r *Replay) Close(now Millis) error {
 	return err
 }
 
-// Arrive records that the passport has arrived. Set the destination's policy first. The error is that of
+// Arrive records that the passport has arrived at its destination. Set the destination's policy first. It returns the error from
 // Lineage.Arrive.
 func (r *Replay) Arrive(a *Arrival, now Millis) error {
 	next, err := r.lineage.Arrive(a, Env{Home: r.home, Now: now, Policy: r.policy, InForce: r.InForce()})

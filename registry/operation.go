@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Act says what an operation does.
+// Act is the type of an operation, such as create or update.
 type Act string
 
-// The acts.
+// The types of operation.
 const (
 	Create     Act = "create"
 	Update     Act = "update"
@@ -23,7 +23,7 @@ const (
 	Transfer   Act = "transfer"
 )
 
-// TypOperation is the type in the header of an operation (FORMAT.md, "Signed text").
+// TypOperation is the JWS typ of an operation (FORMAT.md, "Signed text").
 const TypOperation = "dcann-op+sd-jwt"
 
 // Content is the payload of an operation. In a create, Prev and Seq are zero. Only a create has Country, only
@@ -40,8 +40,8 @@ type Content struct {
 	Record  *Record
 }
 
-// Operation is an operation of the right form. Lineage.Check decides whether its signer is
-// entitled to it. It is immutable and safe for concurrent use.
+// Operation is a parsed, well-formed operation. Lineage.Check decides whether its signer is authorised. An Operation is immutable
+// and safe for concurrent use.
 type Operation struct {
 	Content
 	Name        OpID
@@ -52,14 +52,14 @@ type Operation struct {
 	signature   error  // nil if the signature is good, or was not checked
 }
 
-// ParseOperation checks the size, form and signature of an SD-JWT <JWS>~<disclosure>~…~ (RFC 9901). This is
-// the expensive part of a write, so call it before taking any lock. It does no I/O.
+// ParseOperation checks the size, form and signature of an SD-JWT <JWS>~<disclosure>~…~ (RFC 9901). This is the expensive part of
+// a write, so call it before taking any lock. It does no I/O.
 //
-// A bad signature is not an error of ParseOperation. In the order given in registry/FORMAT.md other refusals come first, so
-// Lineage.Check reports it later. The error's kind is TooLarge or Invalid.
+// ParseOperation returns no error for a bad signature. Lineage.Check reports it later, because registry/FORMAT.md gives other
+// errors precedence. The error's kind is TooLarge or Invalid.
 func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
 
-// parseOperation is ParseOperation with another way to parse keys.
+// parseOperation is like ParseOperation, but parses public keys with keys.
 func parseOperation(raw []byte, keys parseKey) (*Operation, error) {
 	op, err := parse(raw)
 	if err != nil {
@@ -77,10 +77,9 @@ type parseKey func(jws.Multikey) (jws.PublicKey, error)
 
 func parseMultikey(k jws.Multikey) (jws.PublicKey, error) { return jws.ParseMultikey(string(k)) }
 
-// ReplayOperation parses an operation without checking its signature, its keys, and most values in its record
-// and strands. It is for operations that were checked before: from the Raft log, where the proposer checked
-// them, or from the state. For other bytes the result proves nothing. A caller may use it to find out which
-// record they are about, and must then call ParseOperation. The error's kind is TooLarge or Invalid.
+// ReplayOperation parses an operation without checking its signature, its keys, or most values in its record and strands. Use it
+// for operations that were already checked, such as those in the Raft log or the state. For untrusted input, use it only to learn
+// which record the operation refers to, and then call ParseOperation. The error's kind is TooLarge or Invalid.
 func ReplayOperation(raw []byte) (*Operation, error) { return parse(raw) }
 
 func parse(raw []byte) (*Operation, error) {
@@ -152,8 +151,7 @@ func (op *Operation) ReplayDisclosures(rest []byte) error {
 	return nil
 }
 
-// checkForm makes the checks that ReplayOperation omits, except that it does not verify the signature. It
-// returns the signer's key.
+// checkForm runs the checks that ReplayOperation omits, except for verifying the signature. It returns the signer's key.
 func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) {
 	if signer, err = keys(op.Signer); err != nil {
 		return signer, invalid("header.kid: %v", err)
@@ -189,7 +187,7 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	return signer, nil
 }
 
-// checkKeyPoints checks that every key of the record is valid. good was checked before.
+// checkKeyPoints checks that every key in the record is a valid public key. It skips good, which the caller has checked.
 func (r *Record) checkKeyPoints(good jws.Multikey, keys parseKey) error {
 	for i, k := range r.Rotation {
 		if k == good {
@@ -218,7 +216,7 @@ func (op *Operation) Bytes() []byte {
 
 // AppendOperation appends the SD-JWT of message and disclosures to dst.
 func AppendOperation(dst []byte, message jws.Message, disclosures []Disclosure) []byte {
-	input, signature := message.SigningInput(), message.Signature() // Compact would copy the text once more
+	input, signature := message.SigningInput(), message.Signature() // avoids the extra copy in message.Compact
 	size := len(input) + base64.RawURLEncoding.EncodedLen(len(signature)) + 2
 	for _, d := range disclosures {
 		size += len(d.Text) + 1
@@ -244,8 +242,8 @@ func (op *Operation) Message() jws.Message { return op.message }
 // RecordJSON returns the record as signed, or nil if the operation carries none. It must not be modified.
 func (op *Operation) RecordJSON() jsontext.Value { return op.record }
 
-// ParseStored rebuilds an operation from the decoded parts of its JWS, which the state stores. Like
-// ReplayOperation it does not check them again. The operation has no disclosures.
+// ParseStored rebuilds an operation from the decoded parts of its JWS, as the state stores them. Like ReplayOperation, it does
+// not validate them again. The result has no disclosures.
 func ParseStored(header, payload, signature []byte) (*Operation, error) {
 	return build(jws.FromParts(header, payload, signature), nil)
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// OrgStatus says whether a registry accredits an organisation.
+// OrgStatus is an organisation's accreditation status.
 type OrgStatus string
 
-// A new organisation is pending until a status makes it active. It is pending again while its identity is
-// another (Record.SameIdentity). Revoked is final.
+// A new organisation is pending until a status statement makes it active. It is pending again while its identity differs from the
+// accredited one (see Record.SameIdentity). Revocation is final.
 const (
 	OrgPending   OrgStatus = "pending"
 	OrgActive    OrgStatus = "active"
@@ -17,20 +17,20 @@ const (
 	OrgRevoked   OrgStatus = "revoked"
 )
 
-// Accreditation is the status statement in force for an organisation. It is zero if there was none.
+// Accreditation holds an organisation's latest status statement. It is zero if there has been none.
 type Accreditation struct {
 	Status OrgStatus
 	Epoch  uint64
 	Iat    int64
 	Reason string
 
-	// Seq is the seq of the operation that the last active status confirmed. While the record in force has
-	// another identity than that operation's, an active organisation is pending (see EffectiveOperation).
+	// Seq is the seq of the operation that the last "active" statement approved. An active organisation is pending while its
+	// current record's identity differs from that operation's (see EffectiveStatus).
 	Seq uint64
 }
 
-// EffectiveStatus derives the status of an organisation from the statement in force and the record in force. named
-// is the record that operation a.Seq carried, or nil if there was no active status.
+// EffectiveStatus derives an organisation's status from a and from inForce, its current record. named is the record in operation
+// a.Seq, or nil if the organisation was never active.
 func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:
@@ -41,22 +41,22 @@ func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	return OrgPending
 }
 
-// StatusEnv is what Accreditation.Check needs beside the statement.
+// StatusEnv holds the inputs of Accreditation.Check other than the statement.
 type StatusEnv struct {
 	Home    Home
-	Now     Millis // the entry's registry time
+	Now     Millis // the registry time of the statement's log entry
 	Clock   Millis // the leader's clock; 0 means Now
 	Policy  *Policy
-	Lineage *Lineage // of sub; nil if there is no such record
+	Lineage *Lineage // of the statement's subject; nil if there is no such record
 	InForce *Record
-	// Named returns the seq of one of sub's operations and the record that it carried, or nil if it carried
-	// none. The error's kind is NotFound if sub has no such operation.
+	// Named looks up one of the subject's operations, and returns its seq and its record, which may be nil. The error's kind is
+	// NotFound if the subject has no such operation.
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 
-// Check judges s in the order given in registry/FORMAT.md and returns the accreditation after it. The caller must look for s
-// among the known statements first. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden,
-// BadSignature or Invalid. Another error of env.Named is returned as it is.
+// Check validates s in the order given in registry/FORMAT.md, and returns the resulting accreditation. The caller must first
+// check whether s is a duplicate. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden, BadSignature or Invalid.
+// An error from env.Named other than NotFound is returned unchanged.
 func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {
 	if err := env.Home.Check(s.Sub, env.Policy.Country); err != nil {
 		return a, err
@@ -121,7 +121,7 @@ func conflict(l *Lineage, format string, args ...any) error {
 	return &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Withheld is the reason why the endpoints of a strand are not shown. It is empty if they are.
+// Withheld is the reason why a strand's endpoints are not shown, or empty if they are shown.
 type Withheld string
 
 // The reasons to withhold endpoints.
@@ -133,19 +133,18 @@ const (
 	ProviderSuspended   Withheld = "provider-suspended"
 	ProviderRevoked     Withheld = "provider-revoked"
 	ProviderDeactivated Withheld = "provider-deactivated"
-	ProviderForeign     Withheld = "provider-foreign" // accepted; only a resolver can prove the endpoint
+	ProviderForeign     Withheld = "provider-foreign" // accepted by a foreign provider, whose endpoint only a resolver can prove
 
-	// Only resolvers give these. They are about the country of a foreign provider.
+	// Only resolvers return the following reasons, which concern a foreign provider's country.
 	CountryUnreachable  Withheld = "country-unreachable"
 	CountrySuspended    Withheld = "country-suspended"
 	CountryUnverifiable Withheld = "country-unverifiable"
 )
 
-// ProviderView is what must be known of a provider to show its strands. Known reports whether there is such
-// an organisation. Reachable reports whether its country could be asked; this is always true for our own
-// country.
+// ProviderView holds the facts about a provider that Withhold needs. Known reports whether the organisation exists. Reachable
+// reports whether its country's registry could be queried, and is always true for a local provider.
 type ProviderView struct {
-	Foreign   bool // it lives in another country, which was not asked; the other fields are empty
+	Foreign   bool // registered in another country, which was not queried; the other fields are empty
 	Known     bool
 	Reachable bool
 	Status    Status
@@ -153,9 +152,8 @@ type ProviderView struct {
 	Endpoints []Endpoint
 }
 
-// Withhold decides whether the endpoints of a strand are shown. accepted is nil if the provider neither
-// accepted nor withdrew. Reasons that concern the provider come first: a provider that is not known here
-// cannot accept anything.
+// Withhold returns the reason to withhold a strand's endpoints, or "" to show them. accepted is nil if the provider has neither
+// accepted nor withdrawn. Reasons that concern the provider take precedence, because an unknown provider cannot accept anything.
 func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 	switch {
 	case p.Foreign && accepted == nil:
@@ -168,7 +166,7 @@ func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 		return CountryUnreachable
 	case !p.Known:
 		return ProviderUnknown
-	case p.OrgStatus == OrgRevoked: // comes first, so that a deactivation does not hide it
+	case p.OrgStatus == OrgRevoked: // checked before Status, so that a deactivation does not mask it
 		return ProviderRevoked
 	case p.Status != Active:
 		return ProviderDeactivated

@@ -2,9 +2,8 @@ package registry
 
 import "testing"
 
-// A strand is a passport's pointer to data at a provider. Withhold says why its endpoint is not shown, or returns "" if
-// it is shown. If there are several reasons, it gives one that concerns the provider.
-// The provider must be active and accredited, and must have accepted the strand.
+// Withhold returns "" only if the provider is active and accredited, and has accepted the strand. If there are several reasons to
+// withhold the endpoint, a reason that concerns the provider takes precedence.
 func TestWithhold(t *testing.T) {
 	t.Parallel()
 	yes := &AcceptanceState{Accepted: true} // the provider has accepted the strand

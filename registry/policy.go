@@ -10,18 +10,18 @@ import (
 // TypPolicy is the JWS type of a signed policy.
 const TypPolicy = "dcann-policy+jwt"
 
-// Policy has the settings that all nodes of a registry share. It is replicated, versioned and signed.
-// Durations are in whole seconds, so that nodes cannot round them differently.
+// Policy holds the settings that all nodes of a registry share. It is replicated, versioned and signed. Durations are in whole
+// seconds, so that nodes cannot round them differently.
 type Policy struct {
 	V              int            `json:"v"`       // version of this format: 1
-	Version        uint64         `json:"version"` // of the policy: 1, 2, 3, …
+	Version        uint64         `json:"version"` // version of the policy: 1, 2, 3, …
 	Country        Country        `json:"country"`
-	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys for statuses and next policy
+	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys that sign statuses and the next policy
 	Service        []jws.Multikey `json:"service,omitempty"`     // see Restricts
-	Checkpoint     []string       `json:"checkpoint,omitempty"`  // note verifier keys of the log
+	Checkpoint     []string       `json:"checkpoint,omitempty"`  // the log's keys, as signed-note verifier keys
 	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h; less only on test networks
-	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // limit for iat against the leader's clock
-	PerHour        int            `json:"operationsPerHour"`     // quotas for one record
+	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // how far iat may be from the leader's clock
+	PerHour        int            `json:"operationsPerHour"`     // the three quotas apply per record
 	PerDay         int            `json:"operationsPerDay"`
 	Deactivations  int            `json:"deactivationsPerDay"`
 	Iat            int64          `json:"iat"`
@@ -47,13 +47,14 @@ func DefaultPolicy(country Country) Policy {
 	}
 }
 
-// Window returns how long an operation can be undone.
+// Window returns the recovery window: how long an operation can be undone.
 func (p *Policy) Window() time.Duration { return time.Duration(p.RecoveryWindow) * time.Second }
 
-// Restricts reports whether key is a restricted accreditation key: one that is also listed in Service. A registry accepts no
-// revocation, raised epoch or policy from such a key. Verifiers treat it like any accreditation key.
+// Restricts reports whether key is a restricted accreditation key, meaning that it is also listed in Service. A registry does not
+// let such a key revoke an organisation, raise an organisation's epoch or sign a policy. Verifiers treat it like any other
+// accreditation key.
 //
-// A policy that lists all its accreditation keys in Service restricts none, because nobody could sign the next policy.
+// If all accreditation keys are listed in Service, none is restricted, because nobody could then sign the next policy.
 func (p *Policy) Restricts(key jws.Multikey) bool {
 	if !slices.Contains(p.Accreditation, key) || !slices.Contains(p.Service, key) {
 		return false
@@ -61,8 +62,8 @@ func (p *Policy) Restricts(key jws.Multikey) bool {
 	return slices.ContainsFunc(p.Accreditation, func(other jws.Multikey) bool { return !slices.Contains(p.Service, other) })
 }
 
-// Sign returns p as a signed statement. signer is an accreditation key of the policy in force, or of p itself
-// if p is the first policy. The error's kind is Invalid, or the error is that of signer.
+// Sign returns p as a signed statement. signer must be an accreditation key of the current policy, or of p itself if p is the
+// first policy. The error is either signer's, or has the kind Invalid.
 func (p *Policy) Sign(signer jws.Signer) (jws.Message, error) {
 	if err := p.check(); err != nil {
 		return jws.Message{}, err
@@ -74,7 +75,7 @@ func (p *Policy) Sign(signer jws.Signer) (jws.Message, error) {
 	return jws.Sign(signer, string(signer.Public().Multikey()), TypPolicy, payload)
 }
 
-// SignedPolicy is a signed policy of the right form. Check reports a bad signature. It is immutable.
+// SignedPolicy is a well-formed signed policy. Only Check reports whether its signature is valid. A SignedPolicy is immutable.
 type SignedPolicy struct {
 	Statement
 	Policy
@@ -104,9 +105,9 @@ func ParseSignedPolicy(raw []byte) (*SignedPolicy, error) {
 	return p, nil
 }
 
-// Check checks whether p may follow current, and its signature. current is nil for the first policy. The
-// error's kind is Conflict (the version does not follow), Forbidden (the signer is not an accreditation key
-// of current, the country would change, or the recovery window would be shorter), Invalid or BadSignature.
+// Check checks that p may replace current, and that its signature is valid. current is nil for the first policy. The error's kind
+// is Conflict (p is not the next version), Forbidden (the signer is not an accreditation key of current, the country would
+// change, or the recovery window would be shorter), Invalid or BadSignature.
 func (p *SignedPolicy) Check(current *Policy) error {
 	if err := p.follows(current, p.Signer); err != nil {
 		return err
@@ -114,19 +115,17 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
-// CheckSuccession is Check for the first policy of a new operator, who has the registry from the board.
-// Its signer need not be in current, but must be in p. The caller checks that the board has
-// named the signer.
+// CheckSuccession is like Check, for the first policy of a new operator whom the root zone's board has appointed. The signer must
+// be an accreditation key of p instead of current. The caller must check that the board has named the signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 	given := *current
 	given.Accreditation = p.Accreditation
 	return p.Check(&given)
 }
 
-// CheckAgain judges a policy that was accepted before and is submitted again. It verifies the signature,
-// which the policy's name does not cover. It does not check the signer, who was entitled when the policy was
-// accepted. inForce is the version in force. The error's kind is Invalid, BadSignature, or Conflict if p has
-// another version.
+// CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, which p.Name does not cover.
+// It does not check the signer, which was authorised when the policy was accepted. inForce is the current policy version. The
+// error's kind is Invalid, BadSignature, or Conflict if p is not that version.
 func (p *SignedPolicy) CheckAgain(inForce uint64) error {
 	if p.signature == nil && p.Version != inForce {
 		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+
@@ -136,7 +135,7 @@ func (p *SignedPolicy) CheckAgain(inForce uint64) error {
 	return p.signature
 }
 
-// ParsePolicy is ParseSignedPolicy and Check.
+// ParsePolicy calls ParseSignedPolicy and then Check, and returns the policy.
 func ParsePolicy(raw []byte, current *Policy) (*Policy, error) {
 	p, err := ParseSignedPolicy(raw)
 	if err != nil {
@@ -209,10 +208,10 @@ func (p *Policy) check() error {
 	return nil
 }
 
-// MaxUndoable is the limit for the daily quota times the days of the recovery window. It bounds the
-// operations of a record that can be undone at once, which are all in the record's row.
+// MaxUndoable is the limit on a policy's daily quota multiplied by its recovery window in days. It bounds how many operations of
+// a record can be undoable at once, because the record's database row lists them all.
 const MaxUndoable = 3000
 
-// MaxPerDay is the highest daily quota that a policy may set. The record's row holds the time of each
-// operation of the last day.
+// MaxPerDay is the highest daily quota that a policy may set. It is limited because a record's database row stores the time of
+// each operation in the last 24 hours.
 const MaxPerDay = 1000

@@ -122,7 +122,7 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 		})
 	}
 
-	// A test country may have a window of seconds.
+	// A test country may have a recovery window of only seconds.
 	p := policy(t, "qm")
 	p.RecoveryWindow = 5
 	_, err := ParsePolicy(signedPolicy(t, p, "registry"), nil)

@@ -8,20 +8,20 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// refundsPerDay is how many recovers of a day give back the quota of what they undo. Without a limit, two keys could
-// make a history grow without end. As many again are kept for recovers after which nothing can be undone: a thief
-// cannot sign one.
+// refundsPerDay is how many recover operations per day refund the quota of the operations that they undo. Without a limit, two
+// keys could grow a history indefinitely. The limit is doubled for a recover after which nothing can be undone, because a thief
+// cannot sign such a recover.
 const refundsPerDay = 3
 
-// Counted is an accepted operation that counts for quotas, or a recover that has given quota back.
+// Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recover that has refunded quota.
 type Counted struct {
 	Time   Millis
 	Act    Act
-	Undone bool // of a deactivation: it counts only for the quota of deactivations
+	Undone bool // an undone deactivation, which counts only towards the deactivation quota
 }
 
-// count enforces the quotas in registry/DESIGN.md, and adds op to the counted operations. Two acts are exempt:
-// a recover, because only a stronger key can undo it in turn, and an erase, because nothing can follow it.
+// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. Two types of operation are exempt: a recover, because
+// only a stronger key can undo it in turn, and an erase, because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -55,7 +55,7 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund takes all operations from since on out of the quotas: this recover or an earlier one has undone them. l is
+// refund removes all operations at or after since from the quotas, because this recover or an earlier one has undone them. l is
 // the lineage after the recover.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
@@ -73,7 +73,7 @@ func (l *Lineage) refund(since Millis, env Env) {
 
 	var kept []Counted
 	for _, c := range l.Recent {
-		if c.Time >= since && c.Act == Deactivate { // only an undone one can be repeated
+		if c.Time >= since && c.Act == Deactivate { // not fully refunded, because only undone deactivations can be repeated
 			c.Undone = true
 		}
 		neverRefunded := c.Act == Recover || c.Act == Create
@@ -84,8 +84,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
-// wait returns how long it takes until fewer than limit operations are younger than period. It counts the
-// recent operations for which counts is true. It returns 0 if there are fewer now.
+// wait returns the time until fewer than limit recent operations are younger than period, or 0 if that is already the case. It
+// considers only the operations for which counts returns true.
 func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(Counted) bool) time.Duration {
 	seen := 0
 	for _, c := range slices.Backward(l.Recent) {

@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TestRulesMatchModel submits random operations, many of them attacks, to the real rules and to the model. It compares
-// each answer, and everything that can be seen of the records.
+// TestRulesMatchModel submits random operations, many of them attacks, to the real rules and to the model. It compares each
+// result, and the whole visible state of the records.
 func TestRulesMatchModel(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
 		p := newRandomHistory(tt)
 
-		// Actions that are listed twice are drawn twice as often. rapid runs the one without a name after each action.
+		// Actions that are listed twice are drawn twice as often. rapid runs the "" action after every other action.
 		t.Repeat(map[string]func(*rapid.T){
 			"create":    func(t *rapid.T) { p.operation(t, Create) },
 			"update":    func(t *rapid.T) { p.operation(t, Update) },
@@ -43,14 +43,14 @@ type randomHistory struct {
 	reg     *memRegistry
 	now     Millis
 	ids     []ID
-	raws    [][]byte // of all operations accepted
+	raws    [][]byte // the bytes of each accepted operation
 	ops     map[string]*modelOp
 	signers map[string]testKey
 	strands []Disclosure
 }
 
-// There are only a few names, so that the same ones are often drawn again. For the same reason, two strands
-// have the id "x", and a key may have it too.
+// keyNames is short, so that the same keys are often drawn again. To provoke collisions too, two strands have the id "x", which a
+// key may also have.
 var keyNames = []string{"a", "b", "c", "d"}
 
 func newRandomHistory(tb testing.TB) *randomHistory {
@@ -83,8 +83,8 @@ func mostly[T any](t *rapid.T, label string, usual T, others ...T) T {
 	return usual
 }
 
-// seldom returns true one time out of eight. It draws three bits, because rapid prefers small numbers in a
-// range.
+// seldom returns true one time out of eight. It draws three bits instead of an integer, because rapid's integers are biased
+// towards small values.
 func seldom(t *rapid.T, label string) bool {
 	for range 3 {
 		if !rapid.Bool().Draw(t, label) {
@@ -94,7 +94,7 @@ func seldom(t *rapid.T, label string) bool {
 	return true
 }
 
-// drawRecord draws a record. Its form is valid.
+// drawRecord draws a well-formed record.
 func (p *randomHistory) drawRecord(t *rapid.T) *Record {
 	if seldom(t, "organisation") {
 		return organisation(p.tb, "a b", "Vault")
@@ -122,8 +122,7 @@ func (p *randomHistory) drawRecord(t *rapid.T) *Record {
 	return r
 }
 
-// drawContent draws the content of an operation on a record. Usually each member is right. Now and then, one is
-// drawn wrong.
+// drawContent draws the content of an operation. Each field is usually valid, and occasionally invalid.
 func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 	c := Content{Act: act, Iat: p.now.Unix() + mostly(t, "iat", int64(0), 600, -600, 601, -601)}
 	if members[act].record {
@@ -196,7 +195,7 @@ func (p *randomHistory) keyFor(k jws.Multikey) testKey {
 	panic("no such key: " + k)
 }
 
-// operation draws an operation, signs it and submits it. It usually creates one or two records, and no more.
+// operation draws an operation, signs it and submits it. It rarely creates more than two records.
 func (p *randomHistory) operation(t *rapid.T, act Act) {
 	if len(p.ids) == 0 && !seldom(t, "too early") {
 		act = Create
@@ -208,7 +207,7 @@ func (p *randomHistory) operation(t *rapid.T, act Act) {
 	c := p.drawContent(t, act)
 	op := &modelOp{forged: seldom(t, "forged"), sent: make(map[Digest]string)}
 	var ds []Disclosure
-	taken := make(map[string]bool) // the parser refuses an operation in which two ids are the same
+	taken := make(map[string]bool) // the parser rejects duplicate ids within an operation
 	if c.Record != nil {
 		for _, k := range c.Record.Keys {
 			taken[k.ID] = true
@@ -260,7 +259,7 @@ func (p *randomHistory) sign(k testKey, c Content, forged bool, ds []Disclosure)
 	return AppendOperation(nil, msg, ds)
 }
 
-// submit submits an operation to the real rules and to the model, and compares the answers.
+// submit submits an operation to the real rules and to the model, and compares the results.
 func (p *randomHistory) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	op, err := ParseOperation(raw)
 	if err != nil {
@@ -303,7 +302,7 @@ func (p *randomHistory) replay(t *rapid.T) {
 	p.submit(t, raw, &again)
 }
 
-// wait puts the clock forward, often to the end of some period, or to 1 ms before or after it.
+// wait advances the clock, often to the end of a quota period or recovery window, or to 1 ms before or after it.
 func (p *randomHistory) wait(t *rapid.T) {
 	edges := []Millis{p.now.Add(time.Duration(rapid.IntRange(1, 100*3600*1000).Draw(t, "ms")) * time.Millisecond)}
 	if rapid.Bool().Draw(t, "shortly") {
@@ -323,7 +322,7 @@ func (p *randomHistory) wait(t *rapid.T) {
 	p.now = max(p.now, rapid.SampledFrom(edges).Draw(t, "until"))
 }
 
-// compare compares everything that can be seen of the records with the model.
+// compare checks the whole visible state of each record against the model.
 func (p *randomHistory) compare(t *rapid.T) {
 	for _, id := range p.ids {
 		r := p.m.records[id]

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Replay is the history of one record. It judges signed objects one after the other by the rules in registry/DESIGN.md.
-// With it, a wallet verifies what a registry says before it signs the next operation, and predicts the
-// answer. Verifiers replay bundles in it, and tests compare the replicated state with it.
+// Replay is the in-memory history of one record. It validates and applies signed objects in order, by the rules in
+// registry/DESIGN.md. A wallet uses it to verify a registry's history before signing the next operation, and to predict the
+// registry's response. Verifiers use it to replay bundles, and tests compare the replicated state with it.
 //
 // A Replay is not safe for concurrent use.
 type Replay struct {
@@ -23,45 +23,44 @@ type Replay struct {
 	lineage       *Lineage // nil before the create
 	operations    []Accepted
 	known         map[OpID]Outcome               // operations, statuses and acceptances, by name
-	keys          map[jws.Multikey]jws.PublicKey // parsed before
+	keys          map[jws.Multikey]jws.PublicKey // cache of parsed keys
 	disclosures   map[Digest]Disclosure
 	accreditation Accreditation
 	acceptances   map[Digest]*AcceptanceState
-	keyring       *atomic.Pointer[Keyring] // of an organisation, made at the first use; each operation begins another
+	keyring       *atomic.Pointer[Keyring] // organisations only; built lazily, and reset by each operation
 	latestIat     int64
 
 	compacted      uint64 // how many operations Compact has shrunk
-	compactedBytes int    // their size
+	compactedBytes int    // the estimated memory of those operations
 }
 
-// Accepted is an accepted operation. Undone means that a recover took it off the stack.
+// Accepted is an operation in a record's history. Undone reports whether a later recover operation has undone it.
 type Accepted struct {
-	Operation *Operation // with the disclosures that it was sent with, held or not
+	Operation *Operation // with all disclosures that it was sent with, even expired ones
 	Time      Millis     // registry time
 	Undone    bool
 }
 
-// Outcome is the result of submitting an operation or statement. If it was accepted before, this is the first
-// result.
+// Outcome is the result of submitting an operation or statement. For a duplicate, it is the original result with Known set.
 type Outcome struct {
 	ID    ID
 	Name  OpID
 	Seq   uint64 // of an operation; 0 for a statement
 	Time  Millis // registry time of its acceptance
-	Known bool   // accepted before; nothing changed now
+	Known bool   // a duplicate, which changed nothing
 }
 
-// NewReplay returns an empty history that judges as a registry under p does now. It keeps p and does not copy
-// it.
+// NewReplay returns an empty history that applies the same rules as a registry whose current policy is p. It retains p without
+// copying it.
 func NewReplay(p *Policy) *Replay {
 	return &Replay{
 		policy: p, known: make(map[OpID]Outcome), acceptances: make(map[Digest]*AcceptanceState), keys: make(map[jws.Multikey]jws.PublicKey),
 	}
 }
 
-// ReplayPast returns an empty history for what a registry of this country has already accepted. p is the
-// policy in force now, and its limits may have been others then. So the history does not judge quotas and
-// clock skew, and does not compare the ids of strands with held disclosures.
+// ReplayPast returns an empty history for replaying objects that the registry of country has already accepted. p is the current
+// policy, whose limits may differ from those at the time. The history therefore does not enforce quotas or clock skew, and does
+// not compare strand IDs with stored disclosures.
 func ReplayPast(country Country, p Policy) *Replay {
 	p.Country = country
 	r := NewReplay(nil)
@@ -70,7 +69,7 @@ func ReplayPast(country Country, p Policy) *Replay {
 	return r
 }
 
-// SetPolicy puts p in force for everything that comes later.
+// SetPolicy sets the policy for all objects that are applied later.
 func (r *Replay) SetPolicy(p *Policy) {
 	if r.past {
 		unlimited := *p
@@ -94,8 +93,8 @@ func (r *Replay) Clone() *Replay {
 	return &c
 }
 
-// Parse is ParseOperation for the next operation of the history. It is faster: r remembers the keys of
-// earlier operations, and does not check them again.
+// Parse is like ParseOperation, but faster for successive operations of one history, because r caches the public keys that it has
+// validated.
 func (r *Replay) Parse(raw []byte) (*Operation, error) {
 	return parseOperation(raw, func(k jws.Multikey) (jws.PublicKey, error) {
 		if key, ok := r.keys[k]; ok {
@@ -109,9 +108,8 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 	})
 }
 
-// Apply judges op in the order given in registry/FORMAT.md and appends it. now is the registry time of the entry, which must
-// never fall from call to call. After an error nothing has changed. The error's kind is one that
-// Lineage.Check lists.
+// Apply validates op in the order given in registry/FORMAT.md, and appends it. now is the registry time of op's log entry, and
+// must not decrease between calls. On error, r is unchanged, and the error has one of the kinds that Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
 	if err := r.home.After(r.lineage).Check(op.ID, r.policy.Country); err != nil {
 		return Outcome{}, err
@@ -132,11 +130,10 @@ func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
 	return o, nil
 }
 
-// Window returns how long an operation can be undone.
+// Window returns the recovery window: how long an operation can be undone.
 func (r *Replay) Window() time.Duration { return r.policy.Window() }
 
-// Check judges op as the next operation and changes nothing. Unlike Apply, it refuses an operation that was
-// accepted before.
+// Check validates op as the next operation, without applying it. Unlike Apply, it rejects an operation that was already accepted.
 func (r *Replay) Check(op *Operation, now Millis) error {
 	_, _, err := r.check(op, now)
 	return err
@@ -147,7 +144,7 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{ // a past history can arrive in a registry of any version, so it has the oldest counts
+	v, err = r.lineage.Check(op, Env{ // a past history may move to any cluster version, so use the oldest quota rule
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },
@@ -155,14 +152,13 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 	return v, held, err
 }
 
-// append adds a checked operation.
 func (r *Replay) append(v Verified) Outcome {
 	op := v.Operation()
 	next := v.Next()
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
 
-	if op.Act == Erase { // only a tombstone and the name of the erase stay
+	if op.Act == Erase { // keep only a tombstone and the erase operation's outcome
 		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o},
 			keys: r.keys}
 		return o
@@ -183,8 +179,8 @@ func (r *Replay) append(v Verified) Outcome {
 	return o
 }
 
-// heldAt returns the disclosures that are still needed at now: by the record in force, or by a record that a
-// recover could bring back.
+// heldAt returns the disclosures that must still be retained at time now: those of the current record, and of any record that a
+// recover could restore.
 func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 	held := make(map[Digest]Disclosure)
 	refers := func(seq uint64) {
@@ -208,8 +204,8 @@ func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 	return held
 }
 
-// RecordAt returns the record that the operation with this seq carried, or nil if it carried none. The create
-// has seq 0, and seqs have no gaps. The error's kind is NotFound.
+// RecordAt returns the record in the operation with this seq, or nil if that operation has none. Seqs count up from 0, the
+// create, without gaps. The error's kind is NotFound.
 func (r *Replay) RecordAt(seq uint64) (*Record, error) {
 	if seq >= uint64(len(r.operations)) {
 		return nil, Errorf(NotFound, "there is no operation %d in the record's history", seq)
@@ -217,11 +213,11 @@ func (r *Replay) RecordAt(seq uint64) (*Record, error) {
 	return r.operations[seq].Operation.Record, nil
 }
 
-// Lineage returns what the rules know of the record, or nil before its create. It must not be modified, and
-// describes the record until the next Apply.
+// Lineage returns the record's lineage, or nil before the create. The result must not be modified, and is outdated after the next
+// Apply.
 func (r *Replay) Lineage() *Lineage { return r.lineage }
 
-// InForce returns the record in force, or nil if there is none yet or it was erased. It must not be modified.
+// InForce returns the current record, or nil before the create and after an erasure. The result must not be modified.
 func (r *Replay) InForce() *Record {
 	if r.lineage == nil {
 		return nil
@@ -237,14 +233,14 @@ func (r *Replay) InForce() *Record {
 // list is empty if the record was erased.
 func (r *Replay) Operations() []Accepted { return slices.Clone(r.operations) }
 
-// Operation returns the accepted operation with this seq, which must exist. Unlike Operations, it copies no list.
+// Operation returns the accepted operation with this seq, which must exist. Unlike Operations, it does not copy the list.
 func (r *Replay) Operation(seq uint64) Accepted { return r.operations[seq] }
 
 // LatestIat returns the latest signing time of all operations. That need not be the head's, since the signers' clocks may differ.
 func (r *Replay) LatestIat() int64 { return r.latestIat }
 
-// Held returns the disclosures that a registry keeps after the last operation, by ascending digest. They
-// belong to the record in force, or to a record that a recover could bring back.
+// Held returns the disclosures that a registry retains after the last operation, sorted by digest: those of the current record,
+// and of any record that a recover could restore.
 func (r *Replay) Held() []Disclosure {
 	return slices.SortedFunc(maps.Values(r.disclosures), func(a, b Disclosure) int { return cmp.Compare(a.Digest, b.Digest) })
 }

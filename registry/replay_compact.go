@@ -6,12 +6,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file shrinks a history that a verifier keeps in memory. Each operation repeats the whole record, so a passport with 64
-// strands takes about 13 KB for each. Most of that is the signed text, and digests that earlier operations have too.
+// This file reduces the memory of a history that a verifier caches. Each operation repeats the whole record, so with 64 strands
+// an operation takes about 13 KB. Most of that is the signed text, and digests that also occur in earlier operations.
 
-// Compact returns a history that judges like r, in much less memory. The operations before the record in force keep their
-// content, but lose their Message and RecordJSON. The result shares memory with r, so Clone either before you change it. It is r
-// itself if there is nothing to shrink.
+// Compact returns a history that validates like r, but uses much less memory. Operations that precede the current record keep
+// their Content, but lose their Message and RecordJSON. The result shares memory with r, so Clone either one before changing it.
+// If there is nothing to shrink, Compact returns r itself.
 func (r *Replay) Compact() *Replay {
 	if r.lineage == nil || r.compacted >= min(r.lineage.RecordSeq, uint64(len(r.operations))) {
 		return r
@@ -42,16 +42,16 @@ func (r *Replay) Compact() *Replay {
 	return &c
 }
 
-// Estimates of memory, in bytes.
+// Estimated memory use, in bytes.
 const (
-	operationOverhead = 1400 // an operation's structs and identifiers, and its places in the history's lists and maps
+	operationOverhead = 1400 // an operation's structs, identifiers, and entries in Replay's lists and maps
 	stringHeader      = 16
 	digestBytes       = 48
 	keyBytes          = 500 // a listed key, and its parsed form in Replay.keys
 	bytesPerSigned    = 4   // for each byte of signed text: that text, its decoded parts, and the parsed record
 )
 
-// sharing returns a copy of r that uses the memory of an earlier record where they agree, and the size of the rest.
+// sharing returns a copy of r that shares memory with earlier where they are equal, and the estimated size of the unshared rest.
 func (r *Record) sharing(earlier *Record) (_ *Record, bytes int) {
 	c := *r
 	if slices.Equal(r.Rotation, earlier.Rotation) {
@@ -87,7 +87,8 @@ func sameKey(a, b Key) bool {
 	return a.ID == b.ID && a.Key == b.Key && slices.Equal(a.Use, b.Use) && sameRetirement
 }
 
-// Size estimates how many bytes of memory the history of a passport takes. For an organisation, it holds only without Compact.
+// Size estimates the memory use of a passport's history, in bytes. For an organisation, the estimate is valid only if the history
+// was not compacted.
 func (r *Replay) Size() int {
 	size := r.compactedBytes
 	for _, o := range r.operations[r.compacted:] {

@@ -2,8 +2,8 @@ package registry
 
 import "slices"
 
-// ApplyStatus judges s by the rules in registry/DESIGN.md and puts it in force. After an error nothing has changed. The
-// error's kind is one that Accreditation.Check lists.
+// ApplyStatus validates s by the rules in registry/DESIGN.md, and applies it. On error, r is unchanged, and the error has one of
+// the kinds that Accreditation.Check lists.
 func (r *Replay) ApplyStatus(s *StatusStatement, now Millis) (Outcome, error) {
 	if err := r.home.Check(s.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
@@ -27,7 +27,7 @@ func (r *Replay) remember(o Outcome) Outcome {
 	return o
 }
 
-// named finds an operation by its name. It finds undone operations too.
+// named returns the seq and the record of the operation with this OpID, even if it was undone.
 func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	i := slices.IndexFunc(r.operations, func(a Accepted) bool { return a.Operation.Name == name })
 	if i < 0 {
@@ -36,9 +36,9 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	return uint64(i), r.operations[i].Operation.Record, nil
 }
 
-// ApplyAcceptance judges a by the rules in registry/DESIGN.md and puts it in force. provider is the history of the
-// provider that signed a; it must not be nil. After an error nothing has changed. The error's kind is one
-// that AcceptanceState.Check lists.
+// ApplyAcceptance validates the acceptance a by the rules in registry/DESIGN.md, and applies it. provider is the history of the
+// provider that signed it, and must not be nil. On error, r is unchanged, and the error has one of the kinds that
+// AcceptanceState.Check lists.
 func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (Outcome, error) {
 	if err := r.home.After(r.lineage).Check(a.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
@@ -66,8 +66,8 @@ func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (O
 	return r.remember(Outcome{ID: a.Sub, Name: a.Name, Time: now}), nil
 }
 
-// Accreditation returns the status statement in force for an organisation, and the effective status that follows from
-// it and from the record in force. For a passport, that is pending.
+// Accreditation returns an organisation's latest status statement, and its effective status (see Accreditation.EffectiveStatus).
+// A passport's status is always OrgPending.
 func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	if r.lineage == nil {
 		return Accreditation{}, OrgPending
@@ -79,13 +79,13 @@ func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	return r.accreditation, r.accreditation.EffectiveStatus(r.InForce(), named)
 }
 
-// AccreditedUses returns the uses of the record in force that the last active status has confirmed. It is
-// empty unless both the record and its effective status are active.
+// AccreditedUses returns the current record's uses that the last "active" status statement approved. The result is empty unless
+// the record is Active and its effective status is OrgActive.
 func (r *Replay) AccreditedUses() []Purpose {
 	if _, status := r.Accreditation(); status != OrgActive || r.lineage.Status != Active {
 		return nil
 	}
-	named, _ := r.RecordAt(r.accreditation.Seq) // an active status rests on it
+	named, _ := r.RecordAt(r.accreditation.Seq) // cannot fail: an active status refers to this operation
 	return AccreditedUses(r.InForce(), named)
 }
 

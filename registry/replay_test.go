@@ -43,7 +43,8 @@ func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	short.RecoveryWindow, short.PerHour = 1, 3
 	s.reg.SetPolicy(&short)
 
-	// Each accepted operation takes a second. After this third one, the quota is used up and weak is too old to undo.
+	// Each accepted operation advances the clock by a second. After this third operation, the quota is used up and weak is too
+	// old to undo.
 	s.mustApply("b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Forbidden, "at most 1s old", "a", s.draftRecover(weak, passport(t, "a b")))
@@ -89,7 +90,7 @@ func TestReplayParse(t *testing.T) {
 	_, err := h.Parse(s.sign("a", s.draft(Update, bad)))
 	wantKind(t, err, Invalid)
 
-	// Overwrite the end of the signature: Parse accepts the text, and Check refuses it.
+	// Corrupt the end of the signature. Parse accepts the operation, and Check rejects it.
 	must(h.Apply(create, s.now))(t)
 	tampered := string(raw[:len(raw)-3]) + "AA~"
 	forged := must(h.Parse([]byte(tampered)))(t)
@@ -107,7 +108,7 @@ func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
 	strict.PerHour, strict.MaxClockSkew = 1, 1
 	h.SetPolicy(&strict)
 
-	// This is the second operation within an hour, and is applied 30 minutes after its iat. strict would allow neither.
+	// This operation violates both limits of strict: it is the second within an hour, and is applied 30 minutes after its iat.
 	must(h.Apply(s.mustApply("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
 	if strict.PerHour != 1 {
 		t.Errorf("SetPolicy changed its argument: PerHour = %d, want 1", strict.PerHour)

@@ -16,12 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Scenarios about the form of operations: JSON, signatures and sizes.
+// These scenarios cover the form of operations: JSON, signatures and sizes.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// scenario is a rule, and the function that tests it.
+// scenario pairs the description of a rule with the function that tests it.
 type scenario struct {
 	rule string
 	run  func(*scene)
@@ -40,8 +40,8 @@ func scenarios() map[string]scenario {
 	return all
 }
 
-// wantEditsInvalid signs an operation that creates r once for each pair of strings. It replaces the first string of the
-// pair in the payload by the second, and expects the result to be invalid.
+// wantEditsInvalid tests edits to the payload of a create operation for r. For each old, new pair in pairs, it replaces old with
+// new, signs the result, and expects an Invalid error.
 func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	s.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -179,7 +179,7 @@ var jsonScenarios = map[string]scenario{
 
 		s.wantEditsInvalid(passport(s, "a"), "payload.v", `"v":1,`, ``)
 
-		// Each row replaces part with by in the payload, so that the act lacks a member or has one that it may not have.
+		// Each case replaces c.part with c.by in the payload, which removes a required member or adds a forbidden one.
 		for _, c := range []struct{ act, part, by string }{
 			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
 			{"update", `"prev":` + op + `,`, ``},
@@ -235,8 +235,8 @@ func toStandardAlphabet(c rune) rune {
 	return c
 }
 
-// strayBits sets an unused bit in the last character of a base64url text. It returns a text without unused
-// bits as it is.
+// strayBits sets an unused bit in the last character of a base64url string. If the string has no unused bits, it is returned
+// unchanged.
 func strayBits(text string) string {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	if len(text)%4 == 0 {
@@ -246,7 +246,7 @@ func strayBits(text string) string {
 	return text[:len(text)-1] + alphabet[last|1:last|1+1]
 }
 
-// signText signs any payload with any header. If header is empty, it uses the right one.
+// signText signs an arbitrary payload with an arbitrary header. An empty header defaults to a valid one.
 func (s *scene) signText(signer, header, payload string) []byte {
 	s.Helper()
 	k := key(s, signer)
@@ -258,10 +258,10 @@ func (s *scene) signText(signer, header, payload string) []byte {
 	return AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil)
 }
 
-// ed25519Multikey writes any bytes as the Multikey of an Ed25519 key.
+// ed25519Multikey encodes arbitrary bytes as an Ed25519 Multikey.
 func ed25519Multikey(b []byte) string { return "z" + base58.Encode(append([]byte{0xed, 0x01}, b...)) }
 
-// badKeys returns texts that are not valid keys.
+// badKeys returns invalid Multikeys, by description.
 func badKeys(s *scene) map[string]string {
 	order8 := []byte{
 		0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5,
@@ -414,7 +414,7 @@ var signatureScenarios = map[string]scenario{
 	}},
 }
 
-// plusOrder adds the order of the base point to S.
+// plusOrder returns the Ed25519 signature sig with the group order ℓ added to its S.
 func plusOrder(sig []byte) []byte {
 	order, _ := new(big.Int).SetString("7237005577332262213973186563042994240857116359379907606001950938285454250989", 10)
 	s := make([]byte, 32)
@@ -437,7 +437,7 @@ var sizeScenarios = map[string]scenario{
 		s.wantTextRefused(TooLarge, "32768", append(good, bytes.Repeat([]byte("A"), MaxOperation)...))
 		s.wantTextRefused(TooLarge, "8192",
 			s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", MaxPayload)+`"kind"`))
-		// Everything is wrong in these texts, but the error must be about their size.
+		// These inputs are also malformed, but the size error must take precedence.
 		s.wantTextRefused(TooLarge, "8192", []byte("x."+strings.Repeat("!", 12_000)+".x"))
 		s.wantTextRefused(TooLarge, "8192", []byte("."+strings.Repeat("=", 12_000)))
 	}},

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Scenarios about the data uses that organisations declare, and about localhost in test countries.
+// These scenarios cover the uses that organisations declare, and localhost in test countries.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// shop returns the record of a recipient with these uses.
+// shop returns the record of a company with these uses.
 func shop(s *scene, uses ...Purpose) *Record {
 	r := organisation(s, "a b", "Shop")
 	r.Roles = []Role{RoleRecipient}
@@ -32,7 +32,7 @@ func (s *scene) wantAccreditedUses(want ...Purpose) {
 	}
 }
 
-// atVersion7 marks a history as one that registries of lower cluster versions do not play.
+// atVersion7 marks a history as requiring cluster version 7 or later.
 func atVersion7(run func(*scene)) func(*scene) {
 	return func(s *scene) {
 		s.file.ClusterVersion = 7
@@ -40,8 +40,8 @@ func atVersion7(run func(*scene)) func(*scene) {
 	}
 }
 
-// In Bounds, Life and Retention are days, written like "P90D". Frequency{4, 30} is 4 times in 30 days, written "4/P30D".
-// wantEditsInvalid takes a part of the expected error, and then pairs of a text in the payload and its replacement.
+// In Bounds, Life and Retention are days, encoded like "P90D". Frequency{4, 30} is 4 times in 30 days, encoded as "4/P30D".
+// wantEditsInvalid takes a substring of the expected error, and then old, new pairs to replace in the payload.
 var grantScenarios = map[string]scenario{
 	"valid_bounds": {"a use may have a longest life, a frequency and a retention", atVersion7(func(s *scene) {
 		for _, b := range []Bounds{
@@ -80,7 +80,7 @@ var grantScenarios = map[string]scenario{
 			old := use(&Bounds{Life: 90}, purchases, biometric)
 			added := use(nil, purchases)
 			s.mustApply("a", s.draft(Create, shop(s, old)))
-			s.wantAccreditedUses() // none before the first status
+			s.wantAccreditedUses() // none before the first status statement
 
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))
 			s.wantAccreditedUses(old)
@@ -98,7 +98,7 @@ var grantScenarios = map[string]scenario{
 				s.wantAccreditedUses()
 			}
 
-			// A new status accredits the uses that the record has then.
+			// A new "active" status accredits the uses that the record lists at that time.
 			s.mustApply("a", s.draft(Update, shop(s, added, old)))
 			s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
 			s.wantAccreditedUses()
@@ -109,7 +109,7 @@ var grantScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Update, shop(s, old, use(nil, biometric))))
 			s.wantAccreditedUses(old)
 
-			// Deactivation and suspension end all uses.
+			// After a deactivation or a suspension, no use is accredited.
 			for _, end := range []func(){
 				func() { s.mustApply("b", s.draft(Deactivate, nil)) },
 				func() { s.mustSetStatus(s.draftStatus(OrgSuspended, 1)) },

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Scenarios about quotas, and about the order of checks.
+// These scenarios cover quotas, and the order of checks.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// The scene's clock begins at start, counts milliseconds, and advances by a second with each accepted operation. The
-// create counts towards the quotas. file.ClusterVersion = 7 marks a rule that holds only from cluster version 7 on.
+// The scene's clock starts at the constant start, and advances by a second with each accepted operation. The create counts
+// towards the quotas. s.file.ClusterVersion = 7 marks a rule that applies only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -27,13 +27,13 @@ var quotaScenarios = map[string]scenario{
 
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create has left the hourly quota
 	}},
 	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself", func(s *scene) {
 		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "c d")))
-		for range 3 + 8 { // 3 recovers refund their quota, and 8 more use it up
+		for range 3 + 8 { // only the first 3 recovers get a refund
 			update := s.mustApply("d", s.draft(Update, passport(s, "c d")))
 			s.mustApply("c", s.draftRecover(update, passport(s, "c d")))
 		}
@@ -53,16 +53,16 @@ var quotaScenarios = map[string]scenario{
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))
 
-		for range 5 + 9 { // 5 more recovers refund their quota, and 9 use it up
+		for range 5 + 9 { // only 5 more recovers get a refund
 			update := s.mustApply("b", s.draft(Update, passport(s, "a b")))
 			s.mustApply("a", s.draftRecover(update, passport(s, "a b")))
 		}
 
 		s.wantRefused(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create has left the hourly quota
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
-		s.wantRetryAfter(12 * time.Second) // until the first update that counts is an hour old
+		s.wantRetryAfter(12 * time.Second) // until the oldest unrefunded update is an hour old
 	}},
 	"invalid_quota_day": {"30 operations a day", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
@@ -109,7 +109,7 @@ var quotaScenarios = map[string]scenario{
 	}},
 }
 
-// wantRetryAfter fails the test unless the last refusal said that a new try may succeed after this time.
+// wantRetryAfter fails the test unless the last error had this RetryAfter.
 func (s *scene) wantRetryAfter(want time.Duration) {
 	s.Helper()
 	if s.lastRefusal == nil || s.lastRefusal.RetryAfter != want {
@@ -117,9 +117,8 @@ func (s *scene) wantRetryAfter(want time.Duration) {
 	}
 }
 
-// In each of these scenarios, two or more things are wrong. The error must be the one that registry/DESIGN.md names
-// first.
-// The numbers are HTTP statuses. signBadly makes the signature invalid, and shiftIat(-9999) makes the operation too old.
+// In each of these scenarios, an operation has two or more faults, and the error must be the one that registry/DESIGN.md lists
+// first. The numbers are HTTP statuses. signBadly makes the signature invalid, and shiftIat(-9999) makes the operation too old.
 var orderScenarios = map[string]scenario{
 	"invalid_order_form_first": {"400 form comes before 421 home and all that follows", func(s *scene) {
 		content := s.draft(Create, passport(s, "b"))
@@ -160,7 +159,7 @@ var orderScenarios = map[string]scenario{
 		content.Prev = s.id.Create()
 		content.Seq = 9
 		s.wantTextRefused(Gone, "", s.signBadly("c", content))
-		content.Act = Erase // an erase is allowed now, but not this one
+		content.Act = Erase // a deactivated record allows an erase, but prev is still wrong
 		s.wantTextRefused(Conflict, "", s.signBadly("c", content))
 	}},
 	"invalid_order_conflict": {"409 prev comes before 400 seq, 403 and 400 iat", func(s *scene) {
@@ -195,7 +194,7 @@ var orderScenarios = map[string]scenario{
 		other.Path = "elsewhere"
 		s.mustApply("a", s.draft(Create, passport(s, "a", x)), x)
 
-		// Nobody without a key may find out that a granted strand has the id x.
+		// Without a valid signature, the error must not reveal that a private strand has the id x.
 		y := disclosure(s, other)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, passport(s, "a", x, y)), y))
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, organisation(s, "a", "Vault"))))

@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// Scenarios about the content of records and strands.
+// These scenarios cover the content of records and strands.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// sorted goes through m by ascending keys, so that a scenario is the same in every run.
+// sorted iterates over m in key order, so that a scenario is deterministic.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		for _, k := range slices.Sorted(maps.Keys(m)) {
@@ -38,8 +38,8 @@ func (s *scene) wantHeld(want ...Disclosure) {
 	}
 }
 
-// wantRecordsInvalid applies each change to a good record, and expects a create with the result to be invalid. A key of changes
-// has the form "part of the error: name of the case".
+// wantRecordsInvalid applies each change to a valid record, and expects that creating the result fails with Invalid. Each key of
+// changes has the form "error substring: case name".
 func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(*Record)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -50,8 +50,8 @@ func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(
 	}
 }
 
-// passport returns a record with the listed key grant-1, and organisation a provider with one endpoint. wantEditsInvalid
-// takes a part of the expected error ("" for any), and then pairs of a text in the payload and its replacement.
+// passport returns a record with the key grant-1. organisation returns a provider's record with one endpoint. wantEditsInvalid
+// takes a substring of the expected error ("" for any), and then old, new pairs to replace in the payload.
 var recordScenarios = map[string]scenario{
 	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them", func(s *scene) {
 		k := func(id, name string, uses ...Use) Key {
@@ -221,7 +221,7 @@ var recordScenarios = map[string]scenario{
 			r := passport(s, "a b")
 			r.Keys[0].Retired = retired
 			s.wantRefused(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
-			r.Keys[0].ID = "another-name" // the key is what is retired, not its id
+			r.Keys[0].ID = "another-name" // retirement applies to the key, whatever its id
 			s.wantRefused(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
 		}
 	}},
@@ -242,7 +242,7 @@ var recordScenarios = map[string]scenario{
 	}},
 }
 
-// declareUse makes r a recipient with one declared use.
+// declareUse makes r a company with one declared use.
 func declareUse(r *Record, purposes []string, classes ...string) {
 	r.Roles = append(r.Roles, RoleRecipient)
 	r.Uses = []Purpose{{Purpose: purposes, Class: classes}}
@@ -280,8 +280,8 @@ var goodEndpoints = []string{
 	"https://vault.example:444/", "https://0x7f.example/", "https://a/",
 }
 
-// wantStrandsInvalid applies each change to a good strand, and expects a create with the result to be invalid. A key of changes
-// has the form "part of the error: name of the case".
+// wantStrandsInvalid applies each change to a valid strand, and expects that creating a passport with it fails with Invalid. Each
+// key of changes has the form "error substring: case name".
 func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -293,8 +293,8 @@ func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	}
 }
 
-// A record lists only digests of its strands. The disclosures, which have the contents, are sent beside the operation:
-// they are the last arguments of mustApply and wantRefused. A decoy is a digest without a disclosure.
+// A record lists only the digests of its strands. The disclosures, which hold the contents, are sent with the operation: they are
+// the last arguments of mustApply and wantRefused. A decoy is a digest without a disclosure.
 var strandScenarios = map[string]scenario{
 	"invalid_strand_path": {"a path has 1 to 4 segments, never . or ..", func(s *scene) {
 		changes := make(map[string]func(*Strand))
@@ -406,24 +406,24 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, r), x) // y is not disclosed
 		s.wantHeld(x)
 
-		s.mustApply("a", s.draft(Update, r), y) // now it is
+		s.mustApply("a", s.draft(Update, r), y) // y is disclosed later
 		s.wantHeld(x, y)
 		removedAt := s.now
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y)))
-		s.wantHeld(x, y) // x left the record, but a could bring it back
+		s.wantHeld(x, y) // x was removed, but key a could restore it
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(x, y)
 		s.now = removedAt.Add(window)
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
-		s.wantHeld(x, y) // exactly 72 h is still inside
+		s.wantHeld(x, y) // the window includes its 72 h boundary
 
 		s.now = removedAt.Add(window) + 1
-		s.mustApply("b", s.draft(Update, passport(s, "a b", y))) // held, so not sent again
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y))) // y is retained, so it need not be resent
 		s.wantHeld(y)
 
 		s.wait(window)
-		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // the disclosure of x is gone, so its digest is like a decoy
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // x's disclosure has expired: its digest is a decoy
 		s.wantHeld(y)
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b", x)), x)
@@ -440,7 +440,7 @@ var strandScenarios = map[string]scenario{
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(y)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // a has signed after b, so now even a cannot undo b
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // key a signs after b, which makes b's update final
 		s.wantHeld()
 	}},
 	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before", func(s *scene) {

@@ -8,16 +8,16 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Scenarios about the sequence of operations, recovery, deactivation and erasure.
+// These scenarios cover the sequence of operations, recovery, deactivation and erasure.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // window is the time for which a stronger key can undo an operation: 72 hours.
 const window = DefaultRecoveryWindow
 
-// wantRefused takes the kind of error, a part of its text, the signing key and the operation. The head is the newest
-// operation of a record. Each accepted operation advances the clock by 1000 ms.
+// wantRefused takes the expected error kind, a substring of its message, the signing key and the operation. Each accepted
+// operation advances the clock by 1000 ms.
 var sequenceScenarios = map[string]scenario{
 	"valid_acts": {"every act in its turn", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -35,11 +35,11 @@ var sequenceScenarios = map[string]scenario{
 	}},
 	"invalid_signer": {"update and deactivate are signed by a key of the rotation in force", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
-		s.wantRefused(Forbidden, "rotation", "c", s.draft(Update, passport(s, "a b c"))) // adds itself
+		s.wantRefused(Forbidden, "rotation", "c", s.draft(Update, passport(s, "a b c"))) // key c tries to add itself
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draft(Update, passport(s, "a b")))
 		s.wantRefused(Forbidden, "rotation", "c", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
-		s.wantRefused(Forbidden, "rotation", "b", s.draft(Update, passport(s, "a b"))) // was in the one before
+		s.wantRefused(Forbidden, "rotation", "b", s.draft(Update, passport(s, "a b"))) // key b has been removed
 	}},
 	"invalid_seq": {"seq is one more than that of the head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
@@ -66,20 +66,20 @@ var sequenceScenarios = map[string]scenario{
 		other := s.draft(Update, passport(s, "b a"))
 		first := s.mustApply("a", one)
 		s.wantRefused(Conflict, string(first.Name), "b", other)
-		s.wantRefused(Conflict, string(first.Name), "b", one.shiftIat(1)) // with another iat, it is another operation
+		s.wantRefused(Conflict, string(first.Name), "b", one.shiftIat(1)) // a different iat makes it a new operation
 		s.wantKnown(first)
 	}},
 	"valid_replay": {"the same operation again returns the first result, whatever happened since", func(s *scene) {
 		x := disclosure(s, strand("x", Public))
 		create := s.mustApply("a", s.draft(Create, passport(s, "a b", x)))
 		s.wantKnown(create)
-		s.wantKnown(create, x) // nothing is stored
+		s.wantKnown(create, x) // the extra disclosure is not stored
 
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a b", x)), x)
-		s.wait(time.Hour) // iat has aged
+		s.wait(time.Hour) // the iat values are now too old for new operations
 		s.wantKnown(create)
-		s.wantKnown(theft) // undone, and known
+		s.wantKnown(theft) // still a duplicate after it was undone
 
 		s.mustApply("a", s.draft(Deactivate, nil))
 		s.wantKnown(create)
@@ -91,7 +91,7 @@ var sequenceScenarios = map[string]scenario{
 		k := key(s, "p256-a")
 		op := s.mustApply("p256-a", s.draft(Create, passport(s, "p256-a")))
 		header, payload, _ := op.Message().Parts()
-		r, low, err := k.sign(append(op.Message().SigningInput(), 0)) // the signature need not be valid, because the operation is known already
+		r, low, err := k.sign(append(op.Message().SigningInput(), 0)) // a duplicate needs no valid signature
 		check(s, err)
 		s.submitText(AppendOperation(nil, jws.FromParts(header, payload, rawSignature(r, low)), nil), true, "", "")
 	}},
@@ -145,8 +145,8 @@ func (c Content) shiftIat(seconds int64) Content {
 	return c
 }
 
-// draftRecover(op, r) undoes op and all later operations, and makes r the record. The signer's strength is judged by the
-// base of op: the record that was in force before it.
+// draftRecover(op, r) undoes op and all later operations, and makes r the record. The signer's rank comes from op's base: the
+// record that was current before op.
 var recoverScenarios = map[string]scenario{
 	"valid_recover_at_72h": {"for exactly 72 h a stronger key can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -159,7 +159,7 @@ var recoverScenarios = map[string]scenario{
 		op := s.mustApply("c", s.draft(Update, passport(s, "x c")))
 		recoverByB := s.mustApply("b", s.draftRecover(op, passport(s, "b y")))
 		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(recoverByB, passport(s, "x")))
-		s.wantRefused(Forbidden, "rotation", "x", s.draftRecover(recoverByB, passport(s, "x"))) // first in what was undone
+		s.wantRefused(Forbidden, "rotation", "x", s.draftRecover(recoverByB, passport(s, "x"))) // x ranks first only in the undone record
 	}},
 	"invalid_recover_after_72h": {"1 ms after 72 h it is too late", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -170,14 +170,14 @@ var recoverScenarios = map[string]scenario{
 	"invalid_recover_rank": {"only a stronger key of the rotation below can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("b", s.draft(Update, passport(s, "d b c")))
-		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(op, passport(s, "b"))) // equal: its own
-		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(op, passport(s, "c"))) // weaker
-		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(op, passport(s, "d"))) // added by what it undoes
-		s.wantRefused(Forbidden, "rotation", "e", s.draftRecover(op, passport(s, "e"))) // a stranger
+		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(op, passport(s, "b"))) // b cannot undo its own operation
+		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(op, passport(s, "c"))) // c is weaker than b
+		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(op, passport(s, "d"))) // d was added by op itself
+		s.wantRefused(Forbidden, "rotation", "e", s.draftRecover(op, passport(s, "e"))) // e was never a rotation key
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draftRecover(op, passport(s, "e")))
 
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b c")))
-		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(op, passport(s, "a"))) // undone already
+		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(op, passport(s, "a"))) // op is already undone
 	}},
 	"invalid_recover_create": {"the create cannot be undone", func(s *scene) {
 		create := s.mustApply("b", s.draft(Create, passport(s, "a b")))
@@ -194,7 +194,7 @@ var recoverScenarios = map[string]scenario{
 		weak := s.mustApply("c", s.draft(Update, passport(s, "a b c")))
 		strong := s.mustApply("a", s.draft(Update, passport(s, "a c")))
 		s.wantRefused(Forbidden, string(strong.Name), "b", s.draftRecover(weak, passport(s, "b")))
-		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // a cannot undo it either, because a has signed since
+		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // nor can key a, which has signed since
 		s.wantRefused(Forbidden, "", "b", s.draftRecover(strong, passport(s, "b")))
 	}},
 	"valid_recover_of_recover": {"a recover can be undone by a key that is stronger still; what it took off stays off", func(s *scene) {
@@ -216,7 +216,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		first := s.mustApply("b", s.draft(Update, passport(s, "b")))
-		s.mustApply("b", s.draft(Update, passport(s, "e"))) // the thief's own keys, absent from the base: weakest
+		s.mustApply("b", s.draft(Update, passport(s, "e"))) // the thief's own keys are not in the base, so they rank last
 		s.mustApply("e", s.draft(Update, passport(s, "e f")))
 		s.mustApply("f", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(first, passport(s, "a b")))
@@ -239,7 +239,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.mustApply("a", s.draftRecover(op, passport(s, "a"))) // exactly 72 h after op
 	}},
-	// This scenario and the next are checked by the final state in their files in testdata/histories.
+	// This scenario and the next have no assertions. Their files in testdata/histories record the expected final state.
 	"valid_final_at": {"an operation by the strongest key is final at once, and so is what it signed on top of", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
@@ -266,7 +266,7 @@ var deactivationScenarios = map[string]scenario{
 
 		wrong := s.draft(Update, passport(s, "a b"))
 		wrong.Prev = create.Name
-		s.wantRefused(Gone, "deactivated", "c", wrong) // 410 before 409 and 403
+		s.wantRefused(Gone, "deactivated", "c", wrong) // Gone takes precedence over Conflict and Forbidden
 
 		s.wait(window)
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Update, passport(s, "a b")))
@@ -298,7 +298,7 @@ var deactivationScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "rotation", "a", s.draftRecover(deactivation, passport(s, "a")))
 
 		s.now++
-		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // a is not in the last rotation
+		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // key a is no longer a rotation key
 		s.mustApply("b", s.draft(Erase, nil))
 	}},
 	"invalid_after_erase": {"after an erase everything is gone, the old create too", func(s *scene) {

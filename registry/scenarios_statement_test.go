@@ -9,23 +9,23 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Scenarios about status statements of the registry, and acceptances of strands by providers.
+// These scenarios cover status statements, and the acceptance of strands by providers.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
-// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // draftStatus returns a status statement about the scene's organisation. It names the head of the record.
 func (s *scene) draftStatus(status OrgStatus, epoch uint64) StatusContent {
 	return StatusContent{Sub: s.id, Head: s.head(), Status: status, Epoch: epoch}
 }
 
-// The number passed to draftStatus is the epoch of the accreditation, and "registry" names the accreditation key. The
-// submit helpers first take the expected kind of error and a part of its text. Two empty strings mean success.
+// The number passed to draftStatus is the organisation's epoch, and "registry" names the accreditation key. The first two
+// arguments of the submit helpers are the expected error kind and a substring of its message. Two empty strings mean success.
 var organisationScenarios = map[string]scenario{
 	"valid_accreditation": {"an organisation is pending until a status names its head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
-		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the same values: still active
+		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the identity is unchanged, so it stays active
 		suspended := s.draftStatus(OrgSuspended, 1)
 		suspended.Reason = "complaint 17"
 		s.mustSetStatus(suspended)
@@ -50,14 +50,14 @@ var organisationScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Update, r))
 			s.wantOrgStatus(OrgPending)
 			s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
-			s.wantOrgStatus(OrgActive) // a status named a head with these values
+			s.wantOrgStatus(OrgActive) // back to the accredited identity
 			s.wait(time.Hour)
 		}
 
 		r := organisation(s, "b a", "Vault & Sons")
 		r.Endpoints[0].URL = "https://elsewhere.example/"
 		r.Keys = nil
-		s.mustApply("a", s.draft(Update, r)) // keys and endpoints are the provider's own
+		s.mustApply("a", s.draft(Update, r)) // keys and endpoints are not part of the accredited identity
 		s.wantOrgStatus(OrgActive)
 	}},
 	"valid_rename_undone": {"an organisation renamed by a thief is active again once it recovers", func(s *scene) {
@@ -81,7 +81,7 @@ var organisationScenarios = map[string]scenario{
 		c.Iat = s.now.Unix()
 		text := must(c.Sign(key(s, "registry")))(s).Compact()
 
-		// The last argument says whether the registry must report the statement as known already.
+		// The last argument says whether the registry must report the statement as a duplicate.
 		s.submitStatusText("", "", text, false)
 		s.submitStatusText("", "", text, true)
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
@@ -122,7 +122,7 @@ var organisationScenarios = map[string]scenario{
 		s.submitStatus(Conflict, string(s.head()), "registry", c)
 		s.mustApply("a", s.draft(Update, organisation(s, "a", "Thief")))
 		c.Head = create.Name
-		s.submitStatus(Conflict, "name", "registry", c) // it names an operation before the change of name
+		s.submitStatus(Conflict, "name", "registry", c) // c.Head predates the rename
 		c.Status = OrgSuspended
 		s.mustSetStatus(c)
 	}},
@@ -152,7 +152,7 @@ var organisationScenarios = map[string]scenario{
 		now := s.now
 		s.mustSetStatus(s.draftStatus(OrgActive, 1).withIat(now))
 		s.submitStatus(Conflict, "iat", "registry", s.draftStatus(OrgSuspended, 1).withIat(now-1000))
-		s.mustSetStatus(s.draftStatus(OrgSuspended, 1).withIat(now)) // with equal iat, the later in the log wins
+		s.mustSetStatus(s.draftStatus(OrgSuspended, 1).withIat(now)) // with equal iat, the later log entry wins
 	}},
 	"invalid_status_form": {"a status has its members, and no others", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
@@ -184,7 +184,7 @@ var organisationScenarios = map[string]scenario{
 		text := string(s.signText("registry", strings.Replace(header, TypStatus, TypAcceptance, 1), payload))
 		s.submitStatusText(Invalid, "typ", strings.TrimSuffix(text, "~"), false)
 		text = string(s.signText("registry", header, payload))
-		s.submitStatusText(Invalid, "", text, false) // a statement has no ~
+		s.submitStatusText(Invalid, "", text, false) // unlike an operation, a statement must not end in ~
 		s.submitStatusText(TooLarge, "8192", strings.Repeat("x", MaxStatement+1), false)
 	}},
 }
@@ -195,7 +195,7 @@ func (c StatusContent) withIat(now Millis) StatusContent {
 	return c
 }
 
-// wantOrgStatus fails the test unless the scene's organisation has this accreditation.
+// wantOrgStatus fails the test unless the scene's organisation has this accreditation status.
 func (s *scene) wantOrgStatus(want OrgStatus) {
 	s.Helper()
 	if _, got := s.reg.Accreditation(s.id); got != want {
@@ -203,9 +203,8 @@ func (s *scene) wantOrgStatus(want OrgStatus) {
 	}
 }
 
-// createPassportWithStrands creates a provider, which signs with its key sign-1, and a passport with three strands at this
-// provider. x is public, and y and z are granted. The registry gets the disclosures of x and y, but not that
-// of z.
+// createPassportWithStrands creates a provider with the signing key sign-1, and a passport with three strands at this provider. x
+// is public, and y and z are private. The registry gets the disclosures of x and y, but not of z.
 func (s *scene) createPassportWithStrands() (x, y, z Disclosure, vault ID) {
 	s.Helper()
 	s.mustApply("p", s.draft(Create, organisation(s, "p", "Vault")))
@@ -227,7 +226,7 @@ func (s *scene) draftAcceptance(vault ID, d Disclosure) AcceptanceContent {
 	return AcceptanceContent{Iss: vault, Sub: s.id, Strand: d.Digest}
 }
 
-// After the expected error, submitAcceptance takes the name of the key that really signs, and the key id that the header
+// submitAcceptance takes the expected error, then the name of the key that actually signs, and then the key ID that the header
 // claims.
 var acceptanceScenarios = map[string]scenario{
 	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again", func(s *scene) {
@@ -239,7 +238,7 @@ var acceptanceScenarios = map[string]scenario{
 		s.mustAccept(withdrawal)
 		s.submitAcceptanceText("", "", first, true)
 		s.wait(time.Hour)
-		s.submitAcceptanceText("", "", first, true) // known, and nothing changes
+		s.submitAcceptanceText("", "", first, true) // a duplicate changes nothing
 		s.mustAccept(s.draftAcceptance(vault, y))
 	}},
 	"invalid_acceptance_parties": {"iss, the strand's provider and the DID in kid agree, and the key is a listed sign key", func(s *scene) {
@@ -250,10 +249,10 @@ var acceptanceScenarios = map[string]scenario{
 		s.mustApply("q", s.draft(Create, r))
 		other := s.id
 		s.id = person
-		s.submitAcceptance(Forbidden, "is placed with", "sign-q", "sign-1", s.draftAcceptance(other, x)) // x is public: all may know
+		s.submitAcceptance(Forbidden, "is placed with", "sign-q", "sign-1", s.draftAcceptance(other, x)) // x is public, so this leaks nothing
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-q", "sign-1", s.draftAcceptance(other, y))
 		s.submitAcceptance(BadSignature, "", "sign-q", "sign-1", s.draftAcceptance(vault, x))
-		s.submitAcceptance(BadSignature, "", "p", "sign-1", s.draftAcceptance(vault, x)) // its rotation key
+		s.submitAcceptance(BadSignature, "", "p", "sign-1", s.draftAcceptance(vault, x)) // p is the provider's rotation key
 		s.submitAcceptance(Forbidden, "sign key", "sign-1", "sign-2", s.draftAcceptance(vault, x))
 		s.submitAcceptance(NotFound, "not known here", "sign-1", "sign-1", s.draftAcceptance(unknownProvider(), x))
 		s.submitAcceptance(Forbidden, "not an active record", "grant-1", "grant-1", s.draftAcceptance(person, x))
@@ -311,8 +310,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 
-		// at submits an acceptance or a withdrawal with this iat, in seconds. It expects this kind of error, or success
-		// for "".
+		// at submits an acceptance or a withdrawal with this iat, in seconds. It expects an error of the given kind, or success
+		// if kind is empty.
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
 			c.Iat = iat
@@ -325,7 +324,7 @@ var acceptanceScenarios = map[string]scenario{
 		at(Invalid, now+660, true)
 		at("", now, true)
 		at(Conflict, now-1, false)
-		at("", now, false) // with equal iat, the later in the log wins
+		at("", now, false) // with equal iat, the later log entry wins
 	}},
 	"invalid_acceptance_gone": {"a deactivated passport's strands are not accepted, nor by a deactivated provider", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()

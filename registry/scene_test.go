@@ -9,26 +9,26 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// scene submits the texts of a history and records every step, so that the history can be written to
-// testdata. The next operation is for record id, at registry time now.
+// scene runs a scenario against an in-memory registry, and records every step, so that the history can be written to testdata.
+// The next operation applies to the record id, at registry time now.
 type scene struct {
 	*testing.T
 	reg         *memRegistry
 	id          ID
 	now         Millis
-	ids         []ID // of all records, in the order of their creation
+	ids         []ID // all records, in order of creation
 	file        history
-	lastRefusal *Error // the last refusal by the rules
+	lastRefusal *Error // the error of the last step, if any
 }
 
-// newScene returns an empty registry of the country fr.
+// newScene returns a scene with an empty registry for the country fr.
 func newScene(t *testing.T) *scene {
 	p := policy(t, "fr")
 	msg := must(p.Sign(key(t, "registry")))(t)
 	return &scene{T: t, reg: newMemRegistry(p), now: start, file: history{Policy: msg.Compact()}}
 }
 
-// setCountry moves a scene that has no steps yet to the registry of another country.
+// setCountry changes the country of the scene's registry. Call it before the first step.
 func (s *scene) setCountry(c Country) {
 	p := policy(s, c)
 	s.reg = newMemRegistry(p)
@@ -53,7 +53,7 @@ func (s *scene) draftRecover(op *Operation, r *Record) Content {
 	return content
 }
 
-// sign makes the text of an operation. It does not check whether the text is valid.
+// sign returns the signed text of an operation, without validating it.
 func (s *scene) sign(signer string, content Content, ds ...Disclosure) []byte {
 	s.Helper()
 	return s.signEdited(signer, content, "", "", ds...)
@@ -71,8 +71,8 @@ func (s *scene) signEdited(signer string, content Content, part, by string, ds .
 	return AppendOperation(nil, msg, ds)
 }
 
-// submitText submits the text of an operation and records the step. It expects a refusal of this kind that contains wantText or,
-// if kind is empty, success. known says that the operation was accepted before.
+// submitText submits the text of an operation, and records the step. It expects an error of the given kind that contains
+// wantText, or success if kind is empty. known says whether a duplicate is expected.
 func (s *scene) submitText(raw []byte, known bool, kind Kind, wantText string) *Operation {
 	s.Helper()
 	st := step{Time: s.now, Operation: string(raw), Known: known, Error: kind, Says: wantText}
@@ -87,8 +87,8 @@ func (s *scene) submitText(raw []byte, known bool, kind Kind, wantText string) *
 	return op
 }
 
-// recordStep compares the result of a step with the expected one, and records the step. Unless the text was
-// refused, it puts the clock forward by a second.
+// recordStep compares a step's result with the expected one, and records the step. If the step succeeded, it advances the clock
+// by a second.
 func (s *scene) recordStep(st step, o Outcome, err error) {
 	s.Helper()
 	s.lastRefusal = nil
@@ -116,7 +116,7 @@ func (s *scene) mustApply(signer string, content Content, ds ...Disclosure) *Ope
 	return op
 }
 
-// wantKnown submits an operation that was accepted before, with any disclosures.
+// wantKnown resubmits op with the disclosures ds, and expects it to be reported as a duplicate.
 func (s *scene) wantKnown(op *Operation, ds ...Disclosure) {
 	s.Helper()
 	s.submitText(AppendOperation(nil, op.Message(), ds), true, "", "")
@@ -162,7 +162,8 @@ func (s *scene) submitStatusText(kind Kind, wantText, text string, known bool) {
 	s.recordStep(st, o, err)
 }
 
-// submitAcceptance submits an acceptance by the key called keyID of its issuer; kind is empty if it must be accepted.
+// submitAcceptance submits an acceptance that signer signs under the issuer's key ID keyID, and returns its text. An empty kind
+// expects success.
 func (s *scene) submitAcceptance(kind Kind, wantText, signer, keyID string, c AcceptanceContent) string {
 	s.Helper()
 	if c.Iat == 0 {

@@ -7,16 +7,15 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Signed is an object that somebody signed and a registry may accept: an *Operation, a *StatusStatement, an
-// *Acceptance or a *SignedPolicy. The table of commands in node/state says what a registry does with each
-// type.
+// Signed is a signed object that a registry may accept: an *Operation, a *StatusStatement, an *Acceptance or a *SignedPolicy. The
+// table of commands in node/state says how a registry handles each type.
 type Signed interface {
-	Message() jws.Message // the JWS; of an operation without its disclosures
-	Bytes() []byte        // as it was sent
+	Message() jws.Message // the JWS, without an operation's disclosures
+	Bytes() []byte        // the object as it was sent
 }
 
-// Statement is the signed text of a statement. All statements are compact JWS and follow the same rules as
-// operations. Each type of statement contains a Statement and its own content.
+// Statement is the signed text of a statement: a compact JWS that follows the same rules as an operation's. Each statement type,
+// such as Acceptance, embeds a Statement and its own content type.
 type Statement struct {
 	Name    OpID
 	message jws.Message
@@ -59,8 +58,7 @@ func signStatement(signer jws.Signer, kid, typ string, content any) (jws.Message
 	return jws.Sign(signer, kid, typ, payload)
 }
 
-// listedKey returns the key id in a header whose kid is <DID>#<key id>. The DID must be iss, the record that
-// lists the key. The error's kind is Invalid.
+// listedKey returns the key ID from the header's kid, which must have the form <iss>#<key id>. The error's kind is Invalid.
 func (s *Statement) listedKey(iss ID) (id string, err error) {
 	kid := s.message.Header().Kid
 	did, id, ok := strings.Cut(kid, "#")
@@ -73,8 +71,8 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 	return id, nil
 }
 
-// verify checks the signature with the key that the record of iss lists under id. record may be nil. The
-// error's kind is Forbidden if there is no such key, or BadSignature.
+// verify checks the signature with the key named id in record, which is the record of iss and may be nil. The error's kind is
+// Forbidden if there is no such key, or BadSignature.
 func (s *Statement) verify(iss ID, record *Record, id string) error {
 	var key Key
 	if record != nil {

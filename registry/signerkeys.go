@@ -7,14 +7,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A few providers sign the acceptances of all passports, and validating a key costs a fifth as much as verifying a signature.
-// So valid keys are cached. A key's hash chooses its slot, where it replaces any other key.
+// signerKeys is a direct-mapped cache of validated public keys. It pays off because a few providers sign the acceptances of all
+// passports, and validating a key costs a fifth as much as verifying a signature.
 var (
 	signerKeys    [256]atomic.Pointer[jws.PublicKey]
 	signerKeySeed = maphash.MakeSeed()
 )
 
-// parseSignerKey returns the same as parseMultikey, from the cache if possible.
+// parseSignerKey is parseMultikey with a cache.
 func parseSignerKey(text jws.Multikey) (jws.PublicKey, error) {
 	slot := &signerKeys[maphash.String(signerKeySeed, string(text))%uint64(len(signerKeys))]
 	if key := slot.Load(); key != nil && key.Multikey() == text {

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// There are more keys than slots, so some share one.
+// The test parses more keys than the cache has slots, so some keys must collide.
 func TestCachedSignerKeyIsTheRequestedOne(t *testing.T) {
 	for range len(signerKeys) + 1 {
 		private, err := jws.GenerateKey(jws.ES256)

@@ -12,7 +12,7 @@ const (
 	TypAcceptance = "dcann-acceptance+jwt"
 )
 
-// MaxReason is the maximum size of the reason in a status, in bytes.
+// MaxReason is the maximum size of the reason in a status statement, in bytes.
 const MaxReason = 500
 
 // StatusContent is the payload of a status statement, by which a registry accredits, suspends or revokes an
@@ -20,9 +20,9 @@ const MaxReason = 500
 type StatusContent struct {
 	V      int       `json:"v"`
 	Sub    ID        `json:"sub"`
-	Head   OpID      `json:"head"` // the organisation's operation that was examined
+	Head   OpID      `json:"head"` // the organisation's operation that the registry's operator reviewed
 	Status OrgStatus `json:"status"`
-	Epoch  uint64    `json:"epoch"` // from 1; rises when the legal identity changes
+	Epoch  uint64    `json:"epoch"` // starts at 1; rises when the legal identity changes
 	Reason string    `json:"reason,omitempty"`
 	Iat    int64     `json:"iat"`
 }
@@ -37,8 +37,8 @@ type AcceptanceContent struct {
 	Iat      int64  `json:"iat"`
 }
 
-// StatusStatement is a status of the right form. Accreditation.Check reports a bad signature. It is
-// immutable.
+// StatusStatement is a well-formed signed StatusContent. Only Accreditation.Check reports whether its signature is valid. A
+// StatusStatement is immutable.
 type StatusStatement struct {
 	Statement
 	StatusContent
@@ -46,16 +46,16 @@ type StatusStatement struct {
 	signature error
 }
 
-// Acceptance is an acceptance or withdrawal of the right form. Its signature is not checked yet, because the
-// key is in the provider's record: see Verify. It is immutable.
+// Acceptance is a provider's well-formed acceptance or withdrawal of a strand. Parsing does not check its signature, because the
+// key is in the provider's record: see Verify. An Acceptance is immutable.
 type Acceptance struct {
 	Statement
 	AcceptanceContent
-	KeyID    string // fragment of the provider's DID
+	KeyID    string // the ID of the signing key in the provider's record
 	Accepted bool
 }
 
-// ParseStatus checks the size, form and signature of a status. A bad signature is not an error here;
+// ParseStatus checks the size, form and signature of a status statement. A bad signature is not an error here;
 // Accreditation.Check reports it. The error's kind is TooLarge or Invalid.
 func ParseStatus(raw []byte) (*StatusStatement, error) {
 	s, err := ReplayStatus(raw)
@@ -70,7 +70,7 @@ func ParseStatus(raw []byte) (*StatusStatement, error) {
 	return s, nil
 }
 
-// ReplayStatus parses a status that was checked before. It does not check the signature; see ReplayOperation.
+// ReplayStatus parses a status statement that was already validated. Like ReplayOperation, it does not check the signature.
 func ReplayStatus(raw []byte) (*StatusStatement, error) {
 	s := new(StatusStatement)
 	var err error
@@ -139,8 +139,8 @@ func (c StatusContent) Sign(signer jws.Signer) (jws.Message, error) {
 	return signStatement(signer, string(signer.Public().Multikey()), TypStatus, c)
 }
 
-// Sign returns the signed statement. keyID is the fragment of signer's key in the provider's record. The
-// error's kind is Invalid if Accepted is nil, which is not the same as false.
+// Sign returns the signed statement. keyID is the ID of signer's key in the provider's record. A nil Accepted does not mean
+// false: it is an Invalid error.
 func (c AcceptanceContent) Sign(signer jws.Signer, keyID string) (jws.Message, error) {
 	c.V = 1
 	if c.Accepted == nil {
@@ -154,30 +154,29 @@ type AcceptanceState struct {
 	Accepted bool
 	Iat      int64
 	Time     Millis // registry time
-	Count    uint64 // acceptances and withdrawals so far; the next one's seq
+	Count    uint64 // statements so far, which is also the next one's seq
 }
 
-// AcceptanceEnv is what AcceptanceState.Check needs beside the statement. Provider and ProviderRecord are nil
-// if the provider is not known here.
+// AcceptanceEnv holds the inputs of AcceptanceState.Check other than the statement. Provider and ProviderRecord are nil if the
+// provider is unknown.
 type AcceptanceEnv struct {
 	Home           Home
-	Now            Millis // the entry's registry time
+	Now            Millis // the registry time of the statement's log entry
 	Clock          Millis // the leader's clock; 0 means Now
 	Policy         *Policy
-	Passport       *Lineage // of sub; nil if there is no such record
-	Strand         *Strand  // with this digest, disclosed and in the record in force; nil if there is none
+	Passport       *Lineage // of the statement's subject; nil if there is no such record
+	Strand         *Strand  // the strand in question; nil unless disclosed in the current record
 	Provider       *Lineage
 	ProviderRecord *Record
 	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
 }
 
-// Check judges a against s, the last state of the strand, in the order given in registry/FORMAT.md. It returns the state
-// after a. s is nil if there was no statement yet.
+// Check validates the acceptance a against s, the strand's current state, in the order given in registry/FORMAT.md, and returns
+// the new state. s is nil if the strand has no statement yet.
 //
-// The digests of a passport are public, but not which of them is a granted strand, or where it is.
-// So only the provider of a granted strand learns that the strand exists. Anyone else gets the same answer as
-// for a strand that does not exist. The answer also takes the same time, because the caller verifies the
-// signature before it looks at the strand.
+// A passport's digests are public, but which of them are private strands, and at which provider, is secret. Check therefore
+// reveals a private strand only to its provider. Anyone else gets the same error as for a strand that does not exist. The timing
+// is also the same, because the caller verifies the signature before it looks up the strand.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden, BadSignature or Invalid.
 func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceState, error) {
@@ -209,7 +208,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, err
 	}
 	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
-		// The provider may have withdrawn it, and the holder has left that behind.
+		// The provider may have withdrawn it before the move, and the holder may have omitted that withdrawal.
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}
@@ -234,8 +233,7 @@ func (a *Acceptance) checkPassport(env AcceptanceEnv) error {
 	return nil
 }
 
-// checkSigner checks whether the provider is active, and whether a names one of its sign keys that is not
-// retired.
+// checkSigner checks that the provider is an active organisation, and that a.KeyID names a signing key that is not retired.
 func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 	switch {
 	case env.Provider == nil:
@@ -252,18 +250,17 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 	return nil
 }
 
-// Verify checks the signature with the key that provider lists under KeyID. provider is the record of iss, or
-// nil. Call Verify before looking up anything that is not public. The error's kind is Forbidden if there is
-// no such key, or BadSignature.
+// Verify checks the signature with the key that provider lists under KeyID. provider is the record of a.Iss, or nil. Call Verify
+// before looking up anything that is not public. The error's kind is Forbidden if there is no such key, or BadSignature.
 func (a *Acceptance) Verify(provider *Record) error {
 	return a.verify(a.Iss, provider, a.KeyID)
 }
 
-// Stands reports whether a statement that was logged at this time counts under the provider's present record.
-// It does while its key is listed. If the key is retired, only older statements stand. The error is that of
-// Verify.
+// Stands reports whether an acceptance that was logged at the given time is still valid under the provider's current record. Its
+// key must still be listed and, if the key is retired, the acceptance must predate the retirement. Errors come from Verify.
 //
-// This is the rule below cluster version 7. From then on it is [Keyring.Counts], which also knows dropped keys.
+// This is the rule below cluster version 7. Later versions use [Keyring.Counts], which also covers keys that are no longer
+// listed.
 func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
 	if err := a.Verify(provider); err != nil {
 		return false, err

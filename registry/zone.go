@@ -7,26 +7,26 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ZoneVersion names what the board has signed of the root zone. A registry logs each that it follows.
-// So it shows if countries were given different zones.
+// ZoneVersion identifies a version of the root zone by the two files that the board signs. A registry logs each version that it
+// adopts, so that anyone can detect if countries were given different zones.
 type ZoneVersion struct {
 	Root    RoleVersion `json:"root"`
 	Targets RoleVersion `json:"targets"`
 }
 
-// RoleVersion names one file of the zone.
+// RoleVersion identifies one version of a root zone file, root.json or targets.json.
 type RoleVersion struct {
-	Version int64  `json:"version"` // from 1
+	Version int64  `json:"version"` // starts at 1
 	SHA256  string `json:"sha256"`  // of the canonical JSON that was signed, in hexadecimal
 }
 
-// Text returns the one valid JSON form, to which the leaf commits.
+// Text returns the canonical JSON of z, to which its log leaf commits.
 func (z ZoneVersion) Text() string {
 	return fmt.Sprintf(`{"root":{"version":%d,"sha256":"%s"},"targets":{"version":%d,"sha256":"%s"}}`,
 		z.Root.Version, z.Root.SHA256, z.Targets.Version, z.Targets.SHA256)
 }
 
-// ParseZoneVersion reads what Text returns. The error's kind is Invalid.
+// ParseZoneVersion is the inverse of ZoneVersion.Text. The error's kind is Invalid.
 func ParseZoneVersion(text string) (z ZoneVersion, err error) {
 	canonical := len(text) <= 256 && jws.DecodeJSON([]byte(text), &z) == nil && z.Text() == text
 	if !canonical || !z.Root.valid() || !z.Targets.valid() {
@@ -40,12 +40,13 @@ func (r RoleVersion) valid() bool {
 	return r.Version > 0 && len(r.SHA256) == 64 && strings.Trim(r.SHA256, "0123456789abcdef") == ""
 }
 
-// Contradicts reports whether the two have different files of one version.
+// Contradicts reports whether z and o have different hashes for the same version of a file.
 func (z ZoneVersion) Contradicts(o ZoneVersion) bool {
 	return z.Root.Version == o.Root.Version && z.Root != o.Root || z.Targets.Version == o.Targets.Version && z.Targets != o.Targets
 }
 
-// After reports whether z has a higher version than o of one file, and a lower one of neither.
+// After reports whether z is newer than o: at least one file has a higher version, none has a lower one, and the two do not
+// contradict each other.
 func (z ZoneVersion) After(o ZoneVersion) bool {
 	return z != o && !z.Contradicts(o) && z.Root.Version >= o.Root.Version && z.Targets.Version >= o.Targets.Version
 }

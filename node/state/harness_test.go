@@ -27,7 +27,7 @@ const (
 	purchases   = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"
 )
 
-// Steps for the clock of a fixture, which counts milliseconds.
+// Durations in milliseconds, the unit of a fixture's clock.
 const (
 	minuteMillis = 60_000
 	hourMillis   = 60 * minuteMillis
@@ -43,13 +43,13 @@ const (
 // noUndo is the undo argument for every act but a recover.
 const noUndo registry.OpID = ""
 
-// failer is what the harness needs of a test. Both testing.T and rapid.T have it.
+// failer is the part of testing.T that the harness uses. rapid.T implements it too.
 type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// fixture is a store, a clock, and a log of all entries that the store has applied.
+// fixture is a store with a fake clock and a Raft log of all the entries that the store has applied.
 type fixture struct {
 	t                failer
 	store            *Store
@@ -92,7 +92,6 @@ func fixtureOn(t failer, s *Store) *fixture {
 	return fx
 }
 
-// raiseToMaxClusterVersion raises the state to the newest cluster version.
 func (fx *fixture) raiseToMaxClusterVersion() {
 	fx.t.Helper()
 	p, err := fx.store.ClusterVersionProposal(MaxClusterVersion)
@@ -113,7 +112,7 @@ func fixtureAtVersion1(t failer, s *Store, acc jws.PrivateKey) *fixture {
 // seedOf returns a fixed random seed for the entry at this index.
 func seedOf(index uint64) [32]byte { return sha256.Sum256(binary.BigEndian.AppendUint64(nil, index)) }
 
-// propose applies commands as one entry.
+// propose applies commands as one Raft entry.
 func (fx *fixture) propose(commands ...Command) []Result {
 	fx.t.Helper()
 	fx.index++
@@ -131,7 +130,8 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	return results[0]
 }
 
-// submit proposes what one of the store's checks returned, as a leader does.
+// submit takes the return values of Store.Check and, as a leader does, proposes the command unless it was rejected or is a
+// duplicate.
 func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) {
 	fx.t.Helper()
 	if err != nil {
@@ -205,7 +205,7 @@ func (fx *fixture) signAcceptance(o *org, sub registry.ID, d registry.Digest, ac
 	return a
 }
 
-// mustSucceed fails the test if the result is a refusal.
+// mustSucceed returns r, or fails the test if err is not nil.
 func (fx *fixture) mustSucceed(r Result, err error) Result {
 	fx.t.Helper()
 	must(fx.t, err)
@@ -235,7 +235,7 @@ func (fx *fixture) checkIntegrity() {
 	checkCounts(fx.t, fx.store)
 }
 
-// person is a holder with the rotation keys, strongest first, and the head of the record.
+// person is a test holder: the rotation keys, strongest first, and the latest operation of the holder's record.
 type person struct {
 	id       registry.ID
 	keys     []jws.PrivateKey
@@ -263,7 +263,7 @@ func (p *person) record(strands ...registry.Digest) *registry.Record {
 	return r
 }
 
-// signOp signs an operation with key number k. The operation builds on the head that p remembers.
+// signOp signs an operation that follows p.head, with p's rotation key k.
 func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID, r *registry.Record, d ...registry.Disclosure) *registry.Operation {
 	fx.t.Helper()
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: fx.now.Unix(), Undo: undo, Record: r}
@@ -277,7 +277,7 @@ func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID
 	return op
 }
 
-// mustApply applies an operation, which must be accepted, and moves the person's head.
+// mustApply applies an operation, which must be accepted, and makes it p's head.
 func (fx *fixture) mustApply(p *person, op *registry.Operation) Result {
 	fx.t.Helper()
 	r := fx.mustSucceed(fx.submitOp(op))
@@ -339,7 +339,6 @@ func digests(ds []registry.Disclosure) (out []registry.Digest) {
 	return out
 }
 
-// org is an organisation.
 type org struct {
 	person
 	signKey jws.PrivateKey

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// HashAt returns what StateHash was at each entry, however the entries are batched. It knows no other index.
+// HashAt returns the StateHash as of each applied entry, however the entries were batched, and no hash for any other index.
 func TestHashAt(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -26,7 +26,7 @@ func TestHashAt(t *testing.T) {
 	first := fx.index
 	recordHash()
 	for range 20 {
-		fx.index += 3 // Raft's own entries lie between
+		fx.index += 3 // skip some indexes, as Raft's internal entries do
 		fx.createPassport()
 		recordHash()
 	}
@@ -54,7 +54,7 @@ func TestHashAt(t *testing.T) {
 			hash, ok := s.HashAt(index)
 			expected, wantOK := want[index]
 			switch {
-			case index < first: // not recorded
+			case index < first: // the test recorded no hash for it
 			case ok != wantOK:
 				t.Errorf("HashAt(%d): found = %t, want %t", index, ok, wantOK)
 			case hash != expected:
@@ -76,8 +76,7 @@ func TestHashAt(t *testing.T) {
 	}
 }
 
-// HashAt forgets the oldest entries. It never returns the hash of a newer entry that has taken the place of
-// an old one.
+// HashAt evicts the oldest entries. For an evicted index, it never returns the hash of the newer entry that reused the slot.
 func TestHashAtEvictsOldestEntries(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -98,8 +97,7 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 	}
 }
 
-// An entry that cannot be applied has no hash. Entries before it in the same call have one only if they were
-// applied.
+// An entry that fails to apply has no hash. Earlier entries in the same ApplyBatch call have a hash only if they were applied.
 func TestHashAtAfterFailure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -150,8 +148,8 @@ func TestHashAtDuringApply(t *testing.T) {
 	readers.Wait()
 }
 
-// A result has the index at which it is true. This is the index of its entry or, for a known object, the
-// index at which the object was found.
+// Result.Index is the Raft index at which the result holds: the index of the command's entry or, if Check finds a duplicate, the
+// store's applied index.
 func TestResultIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -162,7 +160,7 @@ func TestResultIndex(t *testing.T) {
 	}
 
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
-	fx.now += 1000 // so that late is another operation on the same head
+	fx.now += 1000 // makes late differ from update, on the same head
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
 
@@ -188,7 +186,7 @@ func TestResultIndex(t *testing.T) {
 	_, err := fx.submit(fx.store.Check(a, fx.now))
 	must(t, err)
 
-	// Check reports each kind of known object with the store's present index.
+	// For a duplicate of any kind, Check reports the store's current index.
 	fx.propose(TickProposal().Command())
 	cases := map[string]func() (Proposal, *Result, error){
 		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
@@ -205,7 +203,7 @@ func TestResultIndex(t *testing.T) {
 		}
 	}
 
-	// An entry that was applied before is skipped, and keeps its own index.
+	// An entry that was already applied is skipped, and its result has the entry's original index.
 	again, err := fx.store.ApplyBatch(fx.log[:1])
 	must(t, err)
 	if r := again[0][0]; r.Index != fx.log[0].Index || r.Err == nil {
@@ -213,7 +211,7 @@ func TestResultIndex(t *testing.T) {
 	}
 }
 
-// policyText returns the policy with which the fixture began.
+// policyText returns the signed policy in the fixture's first Raft entry.
 func (fx *fixture) policyText() []byte {
 	fx.t.Helper()
 	b, err := DecodeBatch(fx.log[0].Data)
@@ -221,7 +219,7 @@ func (fx *fixture) policyText() []byte {
 	return b.Commands[0].Bytes
 }
 
-// The result for a status that the leader already knows has an index, too.
+// The result for a duplicate status statement has the store's current index.
 func TestKnownStatusIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -248,7 +246,7 @@ func TestKnownStatusIndex(t *testing.T) {
 	}
 }
 
-// Verifying a snapshot finds what was altered in it, and does not alter the snapshot.
+// VerifyContent detects altered, missing and added rows in a snapshot, and does not modify the snapshot.
 func TestVerifySnapshot(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -299,7 +297,7 @@ func TestVerifySnapshot(t *testing.T) {
 	}
 }
 
-// Verifying a snapshot also finds a flipped bit in a table. This is an error, and does not end the process.
+// VerifyContent detects a flipped bit in a snapshot's SSTable. It returns an error and does not end the process.
 func TestVerifySnapshotFiles(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// history is a file of registry/testdata/histories; its README says what the members mean.
+// history is a decoded file from registry/testdata/histories. registry/testdata/README.md describes the fields.
 type history struct {
 	Policy string
 	Level  uint32
@@ -47,7 +47,7 @@ type historyStep struct {
 	RetryAfterMillis              int64
 }
 
-// player submits texts to a store as a leader does, each in an entry of its own.
+// player submits a history's signed statements to a store as a leader does, one per Raft entry.
 type player struct {
 	s     *Store
 	index uint64
@@ -79,7 +79,7 @@ func (p *player) isRevoked(id registry.ID) bool {
 	return err == nil && v.Organisation != nil && v.Organisation.OrgStatus == registry.OrgRevoked
 }
 
-// step parses, checks and submits the text of one step.
+// step parses, checks and submits the operation, status statement or acceptance in st.
 func (p *player) step(st historyStep) (Result, error) {
 	switch {
 	case st.Operation != "":
@@ -110,14 +110,14 @@ func (p *player) step(st historyStep) (Result, error) {
 	return p.submit(st.Time, c, known, err)
 }
 
-// TestHistories submits the test histories of package registry to a store, at each cluster version. Each step
-// must have the result that its file names.
+// TestHistories submits the test histories of package registry to a store, at each cluster version. Each step must produce the
+// result that the history file expects.
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 8) // at earlier cluster versions, only every eighth history
 }
 
-// playHistories plays each history at the newest cluster version. At each earlier one, it plays one history out of oneIn.
+// playHistories plays every history at the newest cluster version, and every oneIn-th history at each earlier version.
 func playHistories(t *testing.T, oneIn int) {
 	files, err := filepath.Glob(filepath.Join("..", "..", "registry", "testdata", "histories", "*.json"))
 	if err != nil || len(files) < 100 {
@@ -173,8 +173,8 @@ func loadGoldenHashes(t *testing.T, clusterVersion uint32) *goldenHashes {
 	return w
 }
 
-// compare fails if this release writes other rows at a cluster version than earlier releases do. In a registry with
-// nodes of both, their states would differ.
+// compare fails the test if a history's state hash differs from the golden one. Such a difference means that nodes of this
+// release and of earlier ones would diverge in the same cluster.
 func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

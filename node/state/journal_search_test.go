@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// JournalAfter returns the first entries after a time, up to a limit, and how many there are in all.
+// LogEntriesAfter returns the first entries after a given time, up to a limit, and the total number of entries after that time.
 func TestJournalAfterATime(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -28,7 +28,7 @@ func TestJournalAfterATime(t *testing.T) {
 		times = append(times, fx.store.LastTime())
 	}
 
-	// Ask from 1 ms before each entry, with a limit of 2. The count includes the entries beyond the limit.
+	// Query from 1 ms before each entry, with a limit of 2. The count includes the entries beyond the limit.
 	for i, at := range times {
 		entries, count, err := fx.store.JournalAfter(at-1, 2)
 		switch {

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// These tests read back what was applied: the journal of all entries, and the history of one record.
+// These tests cover reading the registry's log and the history of a record.
 
-// Each entry's commitment matches its salt and text. Times rise, except between the entries of one command. An entry's
-// Merkle leaf has the same values as the entry.
+// Each log entry's commitment matches its salt and text. Timestamps increase, except between the entries of one command. An
+// entry's Merkle leaf has the same values as the entry.
 func TestJournal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -108,8 +108,8 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// However many commands come at once, registry time stays with the leader's clock. If it ran ahead, it would
-// shift every recovery window.
+// Registry time follows the leader's clock, however many commands arrive at once. If it ran ahead, it would shift every recovery
+// window.
 func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -228,7 +228,7 @@ func TestHistoryAndVersions(t *testing.T) {
 		t.Errorf("page after seq 1: got %v, more %t, %v, want only seq 2 and more", entries, more, err)
 	}
 
-	// Each version can be read by its name and by its time.
+	// Each version can be looked up by its operation ID and by its time.
 	for _, c := range []struct {
 		op     *registry.Operation
 		status registry.Status

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// These tests cover what happens to a provider's acceptances of strands when its signing key changes. Retiring a key
-// as of now is a normal rotation. Retiring it as of an earlier time declares it stolen since then.
+// These tests cover how a change of a provider's signing key affects its acceptances. A retirement dated now is a normal key
+// rotation. A backdated retirement declares that the key has been stolen since that time.
 
 // editKeys updates the listed keys of o with its second rotation key.
 func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
@@ -24,7 +24,7 @@ func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
 	fx.mustUpdate(&o.person, secondKey, r)
 }
 
-// retire retires the first key as of some time ago.
+// retire retires the first key of o, backdated by ago.
 func (fx *fixture) retire(o *org, ago time.Duration) {
 	fx.editKeys(o, func(keys []registry.Key) []registry.Key {
 		keys[0].Retired = new(fx.now.Add(-ago).Unix())
@@ -43,7 +43,7 @@ func (fx *fixture) replaceKey(o *org) {
 func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
 	r := n.newResolver()
-	for range 2 { // the second is from the cache
+	for range 2 { // the second lookup hits the cache
 		found, _ := n.resolve(r, p, noError)
 		strand := found.Strands[0]
 		if strand.Accepted != want || (len(strand.Endpoint) > 0) != want {
@@ -73,9 +73,9 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 	}
 }
 
-// A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance
-// still counts, also after the passport has moved to another country and back. It counts unless its key was declared
-// stolen as of an earlier time, or was removed without being retired. Changes that were undone are ignored.
+// A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance is still
+// valid, also after the passport has moved to another country and back. It is valid unless its key was declared stolen as of an
+// earlier time, or was removed without being retired. Changes that were undone are ignored.
 func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
@@ -83,7 +83,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 		after        time.Duration // between the acceptance and the change
 		stolenBefore bool          // the key is first declared stolen as of a second before the acceptance
 		change       func(*fixture, *org)
-		want         bool // the acceptance still counts
+		want         bool // the acceptance is still valid
 	}{
 		"retired in the same second": {after: 0, change: func(fx *fixture, o *org) { fx.retire(o, 0) }, want: true},
 		"retired and dropped": {
@@ -199,14 +199,14 @@ func acceptDuringHundredKeyRotations(t *testing.T) {
 		n.advance(time.Hour)
 	}
 
-	n.xa.replaceKey(vault) // a theft of the newest key makes the node look at each statement
+	n.xa.replaceKey(vault) // removing a key without retiring it makes the node check each acceptance
 	for _, p := range customers {
 		n.wantAccepted(true, n.xa, p, n.xa, vault)
 	}
 }
 
-// Another country logs an acceptance whose attached proof predates the key's retirement by four minutes. The
-// acceptance counts after a normal rotation, but not if the key was declared stolen.
+// A provider retires its key. Four minutes later, another country logs an acceptance whose attached proof predates the
+// retirement. The acceptance is valid after a normal rotation, but not if the key was declared stolen.
 func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
@@ -227,8 +227,8 @@ func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	}
 }
 
-// A thief of a rotation key lists a new signing key, and accepts a strand with it. Undoing that update voids the
-// acceptance.
+// A thief uses a stolen rotation key to add a signing key, and accepts a strand with that key. Undoing the thief's update voids
+// the acceptance.
 func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Vault")

@@ -21,23 +21,22 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// These tests cover the Merkle log and map that a store builds from its journal. A seal is a journal entry with the
-// root of the map.
+// These tests cover the Merkle log and map that a store builds from its log entries. A seal is a log entry that holds the map's
+// root.
 
-// seal seals the journal.
+// seal appends a seal to the log.
 func (fx *fixture) seal() Result {
 	fx.t.Helper()
 	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))
 }
 
-// raiseTo raises the state to a cluster version.
 func (fx *fixture) raiseTo(clusterVersion uint32) {
 	fx.t.Helper()
 	p, err := fx.store.ClusterVersionProposal(clusterVersion)
 	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
-// applySyntheticCreates applies synthetic creates, 256 an entry.
+// applySyntheticCreates applies the given number of Raft entries, each with 256 generated create operations.
 func (fx *fixture) applySyntheticCreates(entries int) {
 	fx.t.Helper()
 	g := &createGenerator{
@@ -57,8 +56,8 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 	}
 }
 
-// Below VersionWithLog, FollowLog builds the log and the map in the background. After the upgrade they must be the same
-// whether a node did that fully, partly or not at all, or crashed meanwhile.
+// Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, the trees must be the
+// same whether a node backfilled them fully, partly or not at all, or crashed meanwhile.
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
@@ -78,7 +77,7 @@ func TestFollowLog(t *testing.T) {
 		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
 	}
 
-	// The first node follows its journal fully, while writes go on.
+	// The first node backfills its trees completely, while writes continue.
 	stop := follow(t, fx.store)
 	fx.applySyntheticCreates(5)
 	stop()
@@ -90,7 +89,7 @@ func TestFollowLog(t *testing.T) {
 
 	fx.checkIntegrity()
 
-	// Its state after the upgrade is the one that all others must reach.
+	// The first node's state after the upgrade is the reference for all other nodes.
 	before := fx.index
 	fx.raiseToMaxClusterVersion()
 
@@ -102,8 +101,8 @@ func TestFollowLog(t *testing.T) {
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
 
-	// Two other nodes have not followed before the upgrade. One of them does so during it.
-	for _, following := range []bool{false, true} { // while the cluster version rises
+	// Two other nodes do not backfill before the upgrade. One of them backfills during the upgrade.
+	for _, following := range []bool{false, true} {
 		other := open(vfs.NewMem())
 		_, err := other.ApplyBatch(fx.log[:before])
 		must(t, err)
@@ -134,7 +133,7 @@ func TestFollowLog(t *testing.T) {
 	wantSameTrees(t, crashed, fx.store)
 }
 
-// followAll calls FollowLog until there is nothing more to follow.
+// backfillAll calls BackfillTrees until no work remains.
 func followAll(s *Store) error {
 	for {
 		if more, err := s.FollowLog(); !more || err != nil {
@@ -143,7 +142,7 @@ func followAll(s *Store) error {
 	}
 }
 
-// follow calls followAll whenever the journal has grown, until the returned function is called.
+// startBackfill runs backfillAll in the background after each append to the log, until stop is called.
 func follow(t *testing.T, s *Store) (stop func()) {
 	done := make(chan struct{})
 	var running sync.WaitGroup
@@ -168,14 +167,14 @@ func follow(t *testing.T, s *Store) (stop func()) {
 	}
 }
 
-// From VersionWithLog on, a seal is due a minute after the last one, or a second after it if something was written. It is due
-// at once if there is no seal yet, or if sealEntries entries are waiting.
+// From VersionWithLog on, a seal is due one minute after the previous seal, or one second after it if there was a write since. A
+// seal is due at once if the log has none yet, or if sealEntries entries are unsealed.
 func TestSealDue(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
 
-	// wantDue checks SealDue. The zero time with wantOK means at once.
+	// wantDue checks NextSealTime. A zero want with wantOK true means that a seal is due at once.
 	wantDue := func(what string, want time.Time, wantOK bool) {
 		t.Helper()
 		if at, ok := s.SealDue(); !at.Equal(want) || ok != wantOK {
@@ -205,7 +204,7 @@ func TestSealDue(t *testing.T) {
 	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
 }
 
-// A node that followed the journal has no seal yet when the cluster version rises. So one is due at once.
+// A node that has backfilled its trees still has no seal when the cluster version rises, so a seal is due at once.
 func TestSealIsDueWhenClusterVersionRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -221,7 +220,7 @@ func TestSealIsDueWhenClusterVersionRises(t *testing.T) {
 	}
 }
 
-// A seal adds one journal entry, whose subject is the root of the map. A Raft entry may have only one seal.
+// A seal adds one log entry, whose subject is the map's root. A Raft entry may contain only one seal.
 func TestSealCommand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -264,7 +263,7 @@ func TestSealCommand(t *testing.T) {
 	}
 }
 
-// The channel of Grown(true) is closed by any journal entry. That of Grown(false) ignores seals.
+// Any log entry closes the channel from NotifyAppend(true). The channel from NotifyAppend(false) ignores seals.
 func TestSealWakesOnlySealWatchers(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -324,7 +323,7 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 	}
 }
 
-// A flipped bit in the log or the map is found, and the error says in which of them.
+// VerifyContent detects a flipped bit in the Merkle log or map, and its error says which tree is corrupt.
 func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -355,7 +354,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		{'H', []int{0, 7, 8, 39}, "the log"},
 		{'H', []int{40, 71}, "Merkle map"},
 		{'L', []int{0, 31}, "the log"},
-		// Bytes 0 to 7 of a row say since when the rest holds. An earlier time changes nothing.
+		// Skip bytes 0 to 7 of a map row, the log size from which the row is valid. A smaller size there changes nothing.
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	}
@@ -388,7 +387,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 	}
 }
 
-// However many seals come before and after an erasure, the files keep nothing of what was erased.
+// Erased data disappears from the database files, however many seals precede and follow the erasure.
 func TestSealsDoNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
@@ -440,7 +439,7 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Verifying a large map takes minutes, and ends when the caller gives up.
+// Verifying a large map takes minutes, so the check must stop when its context is canceled.
 func TestMapCheckStopsOnCancel(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -449,7 +448,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 
 	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
-		cancel() // all leaves come at once, so what follows is the map
+		cancel() // this call returns all leaves, so only the map check remains
 		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
 	})
 
@@ -458,11 +457,11 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	}
 }
 
-// The first policy in the journal is the one in force when the cluster version rises, whatever its version. A registry
-// whose cluster version rises before it has a policy begins with its first one.
+// The first policy in the log is the one in force when the cluster version is raised, whatever the policy's version. If the
+// registry has no policy at that time, the log starts with its first policy.
 func TestPoliciesInTheJournal(t *testing.T) {
 	t.Parallel()
-	for _, before := range []uint64{0, 1, 3} { // versions before the cluster version rises
+	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade
 		s := openMem(t, vfs.NewMem())
 		fx := &fixture{t: t, store: s, now: start, accreditationKey: testkit.Key()}
 		p := registry.DefaultPolicy(testCountry)
@@ -483,7 +482,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		entries, err := s.Journal(0, 10)
 		must(t, err)
 		first := max(before, 1)
-		if want := p.Version - first + 1; uint64(len(entries)) != want { // and the seal
+		if want := p.Version - first + 1; uint64(len(entries)) != want { // the extra entry is the seal
 			t.Fatalf("after %d policies: %d entries, want %d", before, len(entries), want)
 		}
 
@@ -511,7 +510,8 @@ func TestPoliciesInTheJournal(t *testing.T) {
 	}
 }
 
-// FollowLog starts from a state that a seal has since replaced. It must not report the changed rows as damage.
+// BackfillTrees may start from a view of the state that a concurrent seal has since replaced. It must not report the changed rows
+// as corruption.
 func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
@@ -527,15 +527,15 @@ func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the
-// same.
+// Two restores of one backup must get different timeline numbers, even if registry time is ahead of the clock and therefore not
+// advancing.
 func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64
 	for i := range epochs {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
-		fx.index += uint64(i) // the index decides the seed
+		fx.index += uint64(i) // the seed is derived from the index
 		epochs[i] = fx.mustSucceed(fx.submit(TimelineProposal(0, 1), nil, nil)).Seq
 	}
 

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// These are the exhaustive versions of tests of which a plain go test runs only a sample.
+// This file has the exhaustive versions of tests that a plain go test only samples.
 
 // This runs the two property tests with 60 random histories each.
 func TestModelAndCrashLargeSample(t *testing.T) {
@@ -17,14 +17,14 @@ func TestModelAndCrashLargeSample(t *testing.T) {
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }
 
-// Every history in registry/testdata has its recorded results at each cluster version that supports it.
+// Every history in registry/testdata produces its recorded results at each cluster version that supports it.
 func TestEveryHistoryAtEveryVersion(t *testing.T) {
 	t.Parallel()
-	playHistories(t, 1) // 1 skips no history
+	playHistories(t, 1) // every history
 }
 
 // A passport survives four moves among three countries, on each of the 16 possible routes.
 func TestFourMovesOnAllRoutes(t *testing.T) {
 	t.Parallel()
-	moveFourTimes(t, 1) // 1 skips no route
+	moveFourTimes(t, 1) // every route
 }

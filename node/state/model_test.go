@@ -25,8 +25,8 @@ type modelRecord struct {
 	lineage   *registry.Lineage
 	ops       []*registry.Operation
 	undone    map[uint64]bool
-	disclosed map[registry.Digest]registry.Disclosure // held
-	until     map[registry.Digest]registry.Millis     // until when it is held, unless it is in force
+	disclosed map[registry.Digest]registry.Disclosure // the disclosures that the registry retains
+	until     map[registry.Digest]registry.Millis     // expiry of each retained disclosure that is not in the current record
 	strands   map[registry.Digest]*registry.AcceptanceState
 	acc       registry.Accreditation
 	orgStatus registry.OrgStatus
@@ -44,14 +44,15 @@ func (r *modelRecord) inForce() *registry.Record {
 // nextTime returns the registry time of the next entry, which always rises.
 func (m *model) nextTime(now registry.Millis) registry.Millis { return max(now, m.last+1) }
 
-// appendEntry appends a journal entry, and returns its time.
+// appendEntry appends a log entry, and returns its time.
 func (m *model) appendEntry(typ registry.EntryType, now registry.Millis) registry.Millis {
 	m.last = m.nextTime(now)
 	m.entries = append(m.entries, typ)
 	return m.last
 }
 
-// operation returns what the state must answer. A nil error means that the operation is accepted.
+// operation applies op to the model, and returns the result that the real store must return. A nil error means that op is
+// accepted.
 func (m *model) operation(op *registry.Operation, now registry.Millis) (known bool, err error) {
 	r := m.records[op.ID]
 	if r != nil {
@@ -118,8 +119,8 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 	return false, nil
 }
 
-// retainDisclosures applies the rule on disclosures. The registry holds those of the record in force, and those of the
-// base of every operation that can still be undone.
+// retainDisclosures applies the retention rule: the registry keeps the disclosures of the current record, and of every earlier
+// record that a recover could still restore.
 func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	for d := range r.disclosed {
 		if r.expired(d, m.last) {
@@ -160,13 +161,13 @@ func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) boo
 	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })
 }
 
-// expired reports whether nothing can bring d back any more.
+// expired reports whether the retention of disclosure d has ended, because no recover can restore it any more.
 func (r *modelRecord) expired(d registry.Digest, now registry.Millis) bool {
 	until, kept := r.until[d]
 	return kept && until < now
 }
 
-// updateOrgStatus recomputes an organisation's status, and journals it if it has changed.
+// updateOrgStatus recomputes an organisation's status, and appends a log entry if the status has changed.
 func (m *model) updateOrgStatus(r *modelRecord) {
 	var named *registry.Record
 	if r.acc.Status == registry.OrgActive {
@@ -178,7 +179,7 @@ func (m *model) updateOrgStatus(r *modelRecord) {
 	}
 }
 
-// sweep does what every entry does: it drops the disclosures that are due.
+// sweep drops the expired disclosures, as the store does with every Raft entry.
 func (m *model) sweep(now registry.Millis) {
 	for _, r := range m.records {
 		for d, until := range r.until {
@@ -190,7 +191,7 @@ func (m *model) sweep(now registry.Millis) {
 	}
 }
 
-// compare checks everything that a reader of each record can see, and the journal.
+// compare checks the store against the model: everything that a reader can see of each record, and the log.
 func (m *model) compare(t failer, s *Store) {
 	t.Helper()
 	for id, r := range m.records {
@@ -239,8 +240,8 @@ func (m *model) compare(t failer, s *Store) {
 	compareSeals(t, entries)
 }
 
-// compareSeals checks that every seal names the root of the map of all entries before it. It makes each of
-// these maps from nothing but the entries. It also checks the numbers of each subject's entries.
+// compareSeals checks that each seal holds the root of a map rebuilt from the log entries before it. It also checks each
+// subject's sequence numbers.
 func compareSeals(t failer, entries []JournalEntry) {
 	t.Helper()
 	type counted struct {
@@ -272,7 +273,7 @@ func compareSeals(t failer, entries []JournalEntry) {
 	}
 }
 
-// openingsByKey has the opening of each subject.
+// openingsByKey maps each subject's key to its merkle.Opening.
 type openingsByKey map[merkle.Key]merkle.Opening
 
 func (o openingsByKey) rows() merkle.Rows {

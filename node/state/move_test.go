@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A passport moves between countries in four steps. The holder submits a transfer to the old country. When that is
-// final, the old country closes the record. The holder submits an arrival, with the proof of the closing, to the new
-// country. Last, the holder reports the arrival to the old country, which later purges its rows.
+// A passport moves between countries in four steps. The holder submits a transfer to the old country. Once the transfer is final,
+// the old country closes the record. The holder submits an arrival, with proof of that closing, to the new country. Finally, the
+// holder reports the arrival to the old country, which later purges the passport's rows.
 
 const untilFinal = registry.DefaultRecoveryWindow + time.Minute
 
-// signTransfer signs a transfer with the second key, which the first can undo.
+// signTransfer signs a transfer with p's second key, so that the first key can undo it.
 func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operation {
 	op, err := registry.Content{
 		Act:    registry.Transfer,
@@ -36,8 +36,8 @@ func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operat
 	return op
 }
 
-// arrivalOf returns the request with which p arrives from this country. It attaches the bundle of the record bundleOf,
-// which is p's own in a valid request.
+// arrivalOf returns the arrival request for a move of p out of fx's country. It attaches the bundle of the record bundleOf. In a
+// valid request, that is p's own record.
 func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := fx.publishBundle(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(fx.signArrival(p, b), pages)
@@ -78,7 +78,7 @@ func (n *network) move(p *person, from, to *fixture, known ...registry.Disclosur
 	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(p, p.id, known...)))
 }
 
-// reportArrival sends the old country the new country's proof about the passport.
+// reportArrival submits the new country's proof of the passport's arrival to the old country.
 func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	to.publish()
 	b, err := to.store.Log().SubjectBundle(n.t.Context(), merkle.RecordKey(string(p.id)))
@@ -86,8 +86,8 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// wantHome checks that home serves the passport, and that all other countries answer Misdirected. home is nil while the
-// passport is between countries.
+// wantHome checks that home serves the passport, and that all other countries return Misdirected. home is nil while the passport
+// is between countries.
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -107,8 +107,8 @@ func (n *network) wantHome(p *person, home *fixture) {
 	}
 }
 
-// countTraces counts the rows and journal salts that still refer to a passport. Its tombstone and the counters of its
-// strands do not count.
+// countTraces counts the rows and log entry salts that still refer to a passport, apart from its tombstone and its strands'
+// counters.
 func (fx *fixture) countTraces(p *person) (n int) {
 	of, _ := refOf(p.id)
 	it, err := fx.store.db.NewIter(nil)
@@ -130,15 +130,15 @@ func (fx *fixture) countTraces(p *person) (n int) {
 	return n
 }
 
-// A passport with a public and a private (granted) strand moves from xa to xb, and both countries crash after each step.
-// It never has two homes, and keeps its strands and their acceptances.
+// A passport with a public and a private strand moves from xa to xb, and both countries crash after each step. The passport is
+// never served by two countries, and it keeps its strands and their acceptances.
 func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	near := from.createProvider("Coffre")
 	far := to.createProvider("Tresor")
 
-	hidden, err := registry.NewDisclosure(registry.Strand{
+	private, err := registry.NewDisclosure(registry.Strand{
 		ID:         "health",
 		Provider:   near.id,
 		Path:       "h",
@@ -147,9 +147,9 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	must(t, err)
 
 	public := from.newStrand("purchases", far.id)
-	alice := from.createPassport(public, hidden)
+	alice := from.createPassport(public, private)
 	from.mustSucceed(from.acceptFrom(to, far, alice.id, public.Digest, true))
-	from.mustAccept(near, alice.id, hidden.Digest)
+	from.mustAccept(near, alice.id, private.Digest)
 
 	// crash rebuilds both countries from their Raft logs, and checks where the passport lives.
 	crash := func(home *fixture) {
@@ -159,7 +159,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 		n.wantHome(alice, home)
 	}
 
-	// The transfer.
+	// Submit the transfer.
 	from.mustApply(alice, from.signTransfer(alice, "xb"))
 	crash(from)
 	switch v := from.record(alice.id); {
@@ -169,13 +169,13 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 		t.Errorf("while the transfer can be undone: To = %v, want xb", v.To)
 	}
 
-	// The closing.
+	// Wait until the old country closes the record.
 	n.advance(untilFinal)
 	crash(nil)
 	n.wantRefused(registry.Conflict, "has not arrived", errorOf(n.reportArrival(alice, from, to)))
 
-	// The arrival. The public view shows only the public strand.
-	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id, hidden)))
+	// Submit the arrival. The public view shows only the public strand.
+	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id, private)))
 	crash(to)
 	switch v := to.record(alice.id); {
 	case len(v.Strands) != 1:
@@ -185,11 +185,11 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	case v.To != "":
 		t.Errorf("after the arrival: To = %q, want it empty", v.To)
 	}
-	if s := n.prove(to, alice.id, hidden).Strands; len(s) != 2 || s[0].Last == nil || s[1].Last == nil {
+	if s := n.prove(to, alice.id, private).Strands; len(s) != 2 || s[0].Last == nil || s[1].Last == nil {
 		t.Errorf("after the arrival: proved strands %+v, want 2, each with its acceptance", s)
 	}
 
-	// The report. Without a valid one, the old country purges nothing.
+	// Report the arrival to the old country, which purges nothing without a valid report.
 	n.advance(2 * keptAfterArrival)
 	n.wantRefused(registry.Invalid, "country xb", errorOf(n.reportArrival(alice, from, n.xc)))
 	n.wantRefused(registry.Forbidden, "", errorOf(n.reportArrival(&person{id: alice.id, keys: newPerson(t).keys}, from, to)))
@@ -197,7 +197,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	from.mustSucceed(n.reportArrival(alice, from, to))
 	crash(to)
 
-	// The purge.
+	// The old country purges the passport keptAfterArrival after the report.
 	n.advance(keptAfterArrival - time.Hour)
 	if n.prove(from, alice.id).Record(alice.id).History() == nil {
 		t.Error("the old country has purged the history an hour early")
@@ -229,7 +229,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 		t.Errorf("after the purge: the old country points to %q, want xb", destination)
 	}
 
-	// An erasure in the new country.
+	// Erase the passport in the new country.
 	to.mustDeactivate(alice)
 	n.advance(untilFinal)
 	to.mustErase(alice)
@@ -240,7 +240,8 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 		t.Errorf("holder's read after the erasure: got %v, want gone", err)
 	}
 
-	// The erasure has deleted the proof of the move, so only a verifier that knows the new home accepts it.
+	// The erasure has deleted the proof of the move, so the bundle verifies only if the verifier already knows the new home
+	// country.
 	n.prove(to, alice.id)
 	b, _ := to.publishBundle(alice.id, proof.Query{})
 	if _, err := proof.Verify(b, n.trust, nil, to.now.Time()); !errors.Is(err, registry.Unverifiable) {
@@ -265,7 +266,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "is moving", errorOf(fx.submitOp(fx.signTransfer(alice, "xc"))))
 
 	// A transfer can be undone until the recovery window ends.
-	fx.now = fx.store.LastTime().Add(registry.DefaultRecoveryWindow) // the last millisecond
+	fx.now = fx.store.LastTime().Add(registry.DefaultRecoveryWindow) // the last millisecond of the window
 	fx.mustRecover(alice, firstKey, alice.head, alice.record())
 
 	// A policy with a longer window delays a pending move.
@@ -309,7 +310,8 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.wantRefused(registry.Misdirected, "xb", errorOf(n.xc.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Forbidden, "rotation", errorOf(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id))))
 
-	// The statement must name the seal of the attached proof, and that seal must not be in the new country's future.
+	// The arrival statement must name the seal of the attached proof, and that seal's time must not be ahead of the new country's
+	// clock.
 	_, pages := from.publishBundle(alice.id, proof.Query{})
 	n.wantRefused(registry.Invalid, "seal.root", errorOf(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages))))
 	good := from.arrivalOf(alice, alice.id)
@@ -319,7 +321,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 
 	to.now += 1000
 
-	// An arrival is idempotent, and an old closing cannot be used a second time.
+	// Repeating an arrival is idempotent, but a new arrival statement cannot reuse an old closing.
 	first := to.mustSucceed(arrive(good))
 	n.advance(time.Hour)
 	switch again := to.mustSucceed(arrive(good)); {
@@ -331,7 +333,8 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.move(alice, to, n.xc)
-	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id)))) // that would be a second home
+	// If xb accepted this arrival, two countries would serve the passport.
+	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.wantHome(alice, n.xc)
 
 	// An arrival cannot bring an erased passport back.
@@ -341,7 +344,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.wantRefused(registry.Gone, "", errorOf(n.xc.submitAllPages(ArrivalCommand, to.arrivalOf(alice, alice.id))))
 }
 
-// A history that is too large for one command arrives in pages. The passport has no home until the last page is applied.
+// A history that is too large for one command arrives in pages. No country serves the passport until the last page is applied.
 func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
@@ -365,7 +368,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	n.transferAndClose(alice, from, to)
 	forked.now = from.now
 
-	// One page is staged. The fork's history cannot continue it, and it expires after a day.
+	// Stage one page. The fork's history cannot continue that page, and the page expires after a day.
 	n.wantRefused(registry.Unavailable, "a part", errorOf(to.submitOnePage(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Conflict, "two different versions",
 		errorOf(to.submitOnePage(ArrivalCommand, forked.arrivalOf(&aliceOnFork, alice.id))))
@@ -380,7 +383,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 		t.Errorf("%d staged rows are left after the timeout, want 0", to.countTraces(alice))
 	}
 
-	// Send all pages, each twice, with a crash after each.
+	// Send every page twice, and crash after each page.
 	pages := 0
 	for more := true; more; pages++ {
 		n.wantHome(alice, nil)
@@ -393,7 +396,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 		}
 
 		more = to.propose(p.Command())[0].More
-		to.propose(p.Command()) // as after a lost answer
+		to.propose(p.Command()) // a retry, as after a lost response
 		*to = *n.fork(to)
 	}
 
@@ -402,14 +405,15 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	}
 }
 
-// A passport moves four times among three countries, also back to one that has or had its rows. On the way, its
-// provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
+// A passport moves four times among three countries, including back to countries where it was registered before. Along the way,
+// its provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
 func TestFourMovesOnSampledRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5) // every fifth of the 16 routes
 }
 
-// moveFourTimes plays one route out of oneIn. Each bit of a route's number chooses one of the two other countries.
+// moveFourTimes tests every oneIn-th route. Each bit of a route's number picks one move's destination from the two other
+// countries.
 func moveFourTimes(t *testing.T, oneIn int) {
 	for route := 0; route < 1<<registry.MaxMoves; route += oneIn {
 		t.Run(fmt.Sprintf("%04b", route), func(t *testing.T) {
@@ -428,7 +432,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				at = (at + 1 + skip) % 3
 				to := n.all()[at]
 
-				// Before the move: an acceptance or a withdrawal, and perhaps the removal of the strand.
+				// Before the move, the provider accepts or withdraws, and the holder may remove the strand.
 				from.mustSucceed(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted))
 				if removed {
 					from.mustUpdate(alice, secondKey, alice.record())
@@ -460,7 +464,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 
 			// The last country has the whole history, allows no fifth move, and can erase the passport.
 			home := n.all()[at]
-			n.advance(2 * keptAfterArrival) // no purge of an earlier stay may touch it
+			n.advance(2 * keptAfterArrival) // a purge scheduled during an earlier stay must not affect the passport
 
 			for _, o := range n.prove(home, alice.id).Record(alice.id).History().Operations() {
 				if v, err := home.store.RecordAtVersion(alice.id, o.Operation.Name); err != nil || v.Undone != o.Undone {
@@ -481,7 +485,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 	}
 }
 
-// A verifier checks each move in a history. Both passports have moved from xa to xb, and are now closed there for xc.
+// A verifier checks each move in a history. Both passports have moved from xa to xb, and xb has closed them for a move to xc.
 // Entries 0 to 3 are the create, the transfer, the closing and the arrival.
 func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
@@ -494,7 +498,7 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 	other, _ := n.xb.publishBundle(bob.id, proof.Query{})
 	later, _ := n.xa.publishBundle(alice.id, proof.Query{})
 
-	// Each case tampers with Alice's history. Its key is a part of the expected error.
+	// Each case tampers with Alice's history. The map key is a substring of the expected error.
 	cases := map[string]func(*proof.History){
 		`belongs to country "xa"`:      func(h *proof.History) { h.Closings = nil },
 		`belongs to country "xb" here`: func(h *proof.History) { h.Closings = append(h.Closings, h.Closings...) },

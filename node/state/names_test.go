@@ -15,8 +15,8 @@ import (
 // deceptive contains a zero-width space.
 const deceptive = "Pay\u200bPal"
 
-// orgWithUncheckedName signs a new organisation with any name, as a hostile client can. Content.Sign would refuse some
-// names.
+// orgWithUncheckedName signs a create operation for an organisation with an arbitrary name. Like a hostile client, it bypasses
+// the name checks in Content.Sign.
 func orgWithUncheckedName(t failer, name string) *org {
 	t.Helper()
 	o := &org{person: *newPerson(t), signKey: testkit.Key(), name: "Placeholder", url: "https://vault.example/"}
@@ -54,7 +54,7 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	create := old.last
 	fx.raiseToMaxClusterVersion()
 
-	// Now a new organisation cannot have it, but the old one stays readable.
+	// After the upgrade, a new organisation cannot use the name, but the old organisation stays readable.
 	_, err = fx.submitOp(orgWithUncheckedName(t, deceptive).last)
 	fx.wantRefused(registry.Invalid, err)
 	if !strings.Contains(err.Error(), `record.name "Pay\u200bPal": character 4, U+200B`) {
@@ -68,20 +68,20 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 		t.Error("the record of cluster version 2 is not shown, or not found")
 	}
 
-	// The old one can be suspended, but not accredited.
+	// The old organisation can be suspended, but not accredited.
 	_, err = fx.submitStatus(old.id, old.head, registry.OrgActive, 1)
 	fx.wantRefused(registry.Invalid, err)
 
 	fx.mustSucceed(fx.submitStatus(old.id, old.head, registry.OrgSuspended, 1))
 
-	// It may keep its name, but cannot change to a deceptive one.
+	// The old organisation may keep its name, but cannot change to another deceptive name.
 	old.url = "https://moved.example/"
-	fx.mustUpdate(&old.person, firstKey, old.orgRecord()) // it keeps its name
+	fx.mustUpdate(&old.person, firstKey, old.orgRecord()) // the name is unchanged
 	old.name = "Pаypal"                                   // with a Cyrillic letter
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
 
-	// After a thief has renamed it, an ordinary update cannot bring the deceptive name back.
+	// After a thief has renamed the organisation, an ordinary update cannot restore the deceptive name.
 	old.name = "Thief"
 	fx.mustUpdate(&old.person, secondKey, old.orgRecord())
 	old.name = deceptive
@@ -93,7 +93,7 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// The reason in a status statement may not hide characters either. This one has a zero-width space.
+// The reason in a status statement may not contain invisible characters, such as this zero-width space.
 func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -115,8 +115,8 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	fx.wantRefused(registry.Invalid, err)
 }
 
-// Raising the cluster version brings the index of names into its new form, however few rows an entry sweeps. No row of
-// the old form remains.
+// Raising the cluster version migrates the name index to its new format, however few rows each Raft entry may sweep. No row in
+// the old format remains.
 func TestUpgradeMigratesNameIndex(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, 2, maxSweep} {
@@ -126,7 +126,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 		fx := fixtureAtVersion1(t, s, testkit.Key())
 		bank := fx.createOrganisation("Łódź Bank")
 		fx.createOrganisation("Société Générale")
-		decomposed := orgWithUncheckedName(t, "Socie\u0301te\u0301 Anonyme") // a form that new names may not have
+		decomposed := orgWithUncheckedName(t, "Socie\u0301te\u0301 Anonyme") // decomposed accents, which new names may not use
 		fx.mustApply(&decomposed.person, decomposed.last)
 
 		for range 3 {
@@ -141,7 +141,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 		// Upgrade, and rename the bank during the migration. Each tick migrates some more rows.
 		before := fx.countRows(spaceIndex)
 		fx.raiseToMaxClusterVersion()
-		bank.name = "Bank Łódzki" // perhaps before the sweep reaches its old name
+		bank.name = "Bank Łódzki" // the migration may not have reached the old name yet
 		fx.mustUpdate(&bank.person, firstKey, bank.orgRecord())
 
 		for s.DueTick(fx.now) {

@@ -27,10 +27,10 @@ type network struct {
 
 	serving  sync.Mutex
 	requests []string // country and path of each request of a resolver
-	entries  int      // of records, in the responses
+	entries  int      // the number of record entries in all responses
 }
 
-// newNetwork founds the three countries, and marks the test as parallel.
+// newNetwork bootstraps the three countries, and marks the test as parallel.
 func newNetwork(t *testing.T) *network {
 	t.Parallel()
 	return foundNetwork(t)
@@ -60,7 +60,7 @@ func foundNetwork(t *testing.T) *network {
 
 func (n *network) all() []*fixture { return []*fixture{n.xa, n.xb, n.xc} }
 
-// setZone sets the trust file of the zone to these lines and the current logs of all countries.
+// setZone sets the root zone's trust file to lines, followed by the current log key of each country.
 func (n *network) setZone(lines string) {
 	for _, fx := range n.all() {
 		lines += "log " + fx.store.Log().Published().Key + "\n"
@@ -105,7 +105,7 @@ func (n *network) advance(d time.Duration) {
 	}
 }
 
-// publishBundle publishes, and returns the whole bundle of a record.
+// publishBundle publishes the log, and returns a record's bundle with all its pages.
 func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle, text []byte) {
 	fx.t.Helper()
 	fx.publish()
@@ -119,7 +119,7 @@ func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle
 	return b, text
 }
 
-// prove publishes, and verifies the bundle of a record. known are disclosures of granted strands to include.
+// prove publishes the log, and verifies a record's bundle. known lists the disclosures of private strands to include.
 func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()
 	b, _ := fx.publishBundle(id, proof.Query{Disclosures: known})
@@ -128,7 +128,7 @@ func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosur
 	return a
 }
 
-// submitOnePage proposes one command for a statement with its attached bundle. A large bundle needs several.
+// submitOnePage proposes one command for a statement with its attached bundle. A large bundle needs several commands.
 func (fx *fixture) submitOnePage(t CommandType, raw []byte) (Result, error) {
 	o, err := Parse(t, raw)
 	if err != nil {

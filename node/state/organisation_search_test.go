@@ -32,9 +32,8 @@ func (fx *fixture) search(q OrganisationQuery) (names []string) {
 	}
 }
 
-// A search matches names by prefix in any case, and domains exactly. It leaves out deactivated organisations unless
-// asked. All organisations of the fixture are providers with the domain vault.example and no LEI. createProvider also
-// accredits them.
+// A search matches names by case-insensitive prefix, and domains exactly. By default it omits deactivated organisations. All the
+// fixture's organisations are providers with the domain vault.example and no LEI. createProvider also accredits them.
 func TestOrganisationSearch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -104,7 +103,7 @@ func TestOrganisationSearch(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// If a filter matches nothing, a query looks at a bounded number of organisations and says where to go on.
+// If a filter matches nothing, a query scans a bounded number of organisations and returns a cursor to continue from.
 func TestOrganisationSearchIsBounded(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -125,7 +124,7 @@ func TestOrganisationSearchIsBounded(t *testing.T) {
 	}
 }
 
-// A new policy makes every view out of date: it may change for how long operations can be undone.
+// A new policy invalidates every cached view, because it may change the recovery window.
 func TestNewPolicyInvalidatesViews(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -142,8 +141,8 @@ func TestNewPolicyInvalidatesViews(t *testing.T) {
 	}
 }
 
-// A view's stamp tracks the records that the view depends on. With 12 providers, more than a stamp holds inline, a change
-// of any one must still make the view out of date.
+// A view's stamp tracks the records that the view depends on. A change to any one of 12 providers must invalidate the view, even
+// though a stamp cannot hold that many inline.
 func TestStampOfManyProviders(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -170,7 +169,7 @@ func TestStampOfManyProviders(t *testing.T) {
 	}
 }
 
-// A search by role looks at all organisations.
+// BenchmarkOrganisations measures a search by role, which scans all organisations.
 func BenchmarkOrganisations(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)

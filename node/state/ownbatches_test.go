@@ -46,7 +46,7 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	}
 }
 
-// bloomReader must give the same answers as a plain read, for rows that exist and rows that do not.
+// bloomReader must return the same results as a plain read, for both existing and missing rows.
 func TestBloomReaderAgreesWithGet(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

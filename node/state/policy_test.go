@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Policies form a chain, in which each version is authorised by the one before. The fixture begins with version 1.
-// Version 2 names a new accreditation key, and allows one operation an hour.
+// Policies form a chain, in which each version is authorised by the previous one. The fixture begins with version 1. Version 2
+// names a new accreditation key, and allows one operation an hour.
 func TestPolicyChain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -42,7 +42,7 @@ func TestPolicyChain(t *testing.T) {
 		t.Errorf("policy 2 again: Seq = %v, want 2", again.Seq)
 	}
 
-	// There is only one version 2, its quota applies, and no policy can change the country.
+	// A different version 2 is a conflict, the new quota applies, and no policy can change the country.
 	fork := next
 	fork.PerHour = 5
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitPolicy(fork, fx.accreditationKey)))
@@ -55,8 +55,7 @@ func TestPolicyChain(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// TestKnownPolicy submits policies a second time. Only the policy in force counts as known (already applied), and only
-// with its right signature.
+// A resubmitted policy is reported as a duplicate only if it is the policy in force and its signature is valid.
 func TestKnownPolicy(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -10,11 +10,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// wantSameTiming fails if one of two actions is faster than the other in more than three quarters of the pairs.
-// prepare makes the two actions of a pair. They run in random order. So if both take equally long, each is
-// faster in half of the pairs, however busy the machine is. The chance that one is then faster in more than
-// 225 of 300 pairs is below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in
-// nine of ten on a busy one.
+// wantSameTiming runs 300 pairs of actions, and fails if either action is the faster one in more than three quarters of the
+// pairs. prepare returns the two actions of a pair, which run in random order.
+//
+// If both actions take equally long, each is faster in half of the pairs, however busy the machine is, and the chance that one is
+// faster in more than 225 pairs is below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in nine of
+// ten on a busy one.
 func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 	t.Helper()
 	const pairs = 300
@@ -40,8 +41,8 @@ func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 	}
 }
 
-// A passport's public digests hide its granted (private) strands among decoys. Refusing an acceptance must take
-// equally long for both.
+// A passport's public record hides the digests of private strands among decoys. Rejecting an acceptance must take as long for a
+// private strand as for a decoy.
 func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -79,7 +80,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 			}
 		}
 		wantSameTiming(t, what, func() [2]func() {
-			fx.now += 3600 * 1000 // so that each pair has signatures of its own, within a strand's acceptances a day
+			fx.now += 3600 * 1000 // an hour, for new signatures within the strand's daily quota
 			return [2]func(){refusal(granted.Digest), refusal(decoy)}
 		})
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A granted strand is private: in the public record, its digest must be indistinguishable from a decoy.
+// These tests check that nothing public distinguishes a private strand's digest from a decoy.
 
-// createPaddedPassport makes a passport with one strand at o and with decoys.
+// createPassportWithDecoys creates a passport that has decoys and one strand at provider o.
 func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
 	fx.t.Helper()
 	s := fx.newStrand("purchases", o.id).Strand
@@ -25,9 +25,8 @@ func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) 
 	return p, d
 }
 
-// What happens to a granted strand, or to its provider, must not show in the record that everybody sees. A
-// new position would reveal the strand. So would an answer that has to be made anew, since it is slower than
-// one from the cache.
+// A change to a private strand or to its provider must not affect the public record. A new log position would reveal the strand.
+// So would a cache miss, because rebuilding the response takes longer.
 func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
@@ -63,7 +62,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			before := fx.record(p.id)
 			event.do()
 
-			// A cached view must stay current if the strand is granted, and go out of date if it is public.
+			// A cached view must stay current if the strand is private, and become stale if it is public.
 			if current := fx.store.Current(before.Stamp); current == isPublic {
 				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
@@ -88,10 +87,11 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 	}
 }
 
-// After a provider has moved, the first read of a record looks the provider up for a public strand. It must
-// not do so for a granted one: it would take longer than for a passport without such a strand. It
-// is enough to count the look-ups, because a read takes one row besides them, whatever the strands are
-// (Store.Record). Each look-up of a provider that has moved leaves a new entry in the cache.
+// After a provider has changed its URL, the first read of a record looks up the provider of a public strand. It must not do so
+// for a private strand, because the extra time would reveal the strand.
+//
+// Counting provider lookups is enough, because Store.Record otherwise reads exactly one row, whatever the strands are. Each
+// lookup of a changed provider leaves a new entry in the organisation cache.
 func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
@@ -103,7 +103,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		o.url = "https://moved.example/"
 		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 
-		// cached returns the slots of the organisation cache in which the provider can be.
+		// cached returns the contents of the organisation cache slots that can hold the provider.
 		ref, _ := refOf(o.id)
 		set := &fx.store.orgs[slotOf(ref)%organisationSets]
 
@@ -122,7 +122,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 	}
 }
 
-// withBadSignature returns a with another signature.
+// withBadSignature returns a copy of the acceptance with one bit of its signature flipped.
 func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 	t.Helper()
 	header, payload, signature := a.Message().Parts()
@@ -132,8 +132,7 @@ func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 	return f
 }
 
-// Digests are public, so anybody can guess what a provider has signed about one. The registry must not
-// confirm a right guess.
+// Digests are public, so anybody can guess the content of a provider's acceptance. The registry must not confirm a correct guess.
 func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -145,7 +144,7 @@ func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 		t.Error("the provider's own acceptance is not known")
 	}
 
-	// A guess has the right content without a valid signature. It gets the same answer as a guess about a decoy.
+	// A guess has the right content without a valid signature. It gets the same error as a guess about a decoy.
 	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
 	fx.wantRefused(registry.NotFound, err)
 }
@@ -166,8 +165,8 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 	return r.Reader.NewIter(o)
 }
 
-// A disclosure that was removed from a record is held as long as it can come back. A history must take as
-// many reads after a granted strand was removed as after a decoy was.
+// The registry retains a removed disclosure as long as a recover can restore it. Reading a record's history must take the same
+// number of database reads whether a private strand or a decoy was removed.
 func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -175,7 +174,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	without := newPerson(t)
 	fx.mustApply(without, fx.signOp(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
 
-	// Remove the granted strand from one passport, and the first decoy from the other.
+	// Remove the private strand from one passport, and the first decoy from the other.
 	for _, p := range []*person{with, without} {
 		digests := p.last.Record.Strands
 		taken := max(0, slices.Index(digests, granted.Digest))
@@ -199,8 +198,8 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	}
 }
 
-// Anybody can copy a public disclosure into a record of their own. This must not write into the log of the
-// original strand.
+// Anybody can copy a public disclosure into their own record. Log entries for the copy must have a different subject from those
+// for the original strand.
 func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -216,8 +215,8 @@ func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 	}
 }
 
-// If a leader's clock ran ahead, it leaves registry time ahead of the clock. What is signed at the right time
-// is accepted all the same, since iat is compared with the leader's clock.
+// A leader with a fast clock leaves registry time ahead of the real time. Statements with a correct iat are still accepted,
+// because iat is compared with the leader's clock and not with registry time.
 func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

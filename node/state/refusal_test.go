@@ -12,13 +12,13 @@ import (
 
 // These tests cover commands and Raft entries that the store must not apply.
 
-// Each way in which an operation can be wrong has its own kind of error.
+// Each kind of invalid operation is rejected with the matching error kind.
 func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := fx.createPassport()
 
-	// An operation on an old head.
+	// An operation that follows an outdated head.
 	stale := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record())
@@ -29,7 +29,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 		t.Errorf("stale operation: got %v, want a conflict that names the head %s", err, p.head)
 	}
 
-	// An unknown key.
+	// An operation signed with an unknown key.
 	stranger := newPerson(t)
 	stranger.id = p.id
 	stranger.head = p.head
@@ -41,7 +41,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	fx.now += 11 * minuteMillis
 	fx.wantRefused(registry.Invalid, errorOf(fx.submitOp(old)))
 
-	// An unknown record.
+	// An operation on an unknown record.
 	unknown := newPerson(t)
 	unknown.id = registry.NewID(testCountry, p.head)
 	unknown.head = p.head
@@ -52,7 +52,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	_, err = fx.store.Record("did:dcann:")
 	fx.wantRefused(registry.NotFound, err)
 
-	// Another country.
+	// A create for another country.
 	foreign := newPerson(t)
 	c := registry.Content{Act: registry.Create, Country: "qz", Iat: fx.now.Unix(), Record: foreign.record()}
 	op, err := c.Sign(foreign.keys[0])
@@ -71,8 +71,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Apply validates each command again, against its own state. So a proposer whose state is behind cannot get a wrong
-// operation accepted.
+// Each command is validated again when it is applied, so a proposer with a stale state cannot get an invalid operation accepted.
 func TestApplyRevalidatesCommands(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -80,8 +79,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 
-	// a and b build on the same head, and both pass Check. When they are applied, a wins, b conflicts, and a again is
-	// known.
+	// a and b follow the same head, and both pass Check. When they are applied, a wins, b conflicts, and the second a is a
+	// duplicate.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.Check(op, fx.now)
@@ -128,7 +127,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 		t.Error("the refused acceptance was stored")
 	}
 
-	// After a new check, the acceptance is applied, and is known from then on.
+	// After a new Check, the acceptance is applied. Submitting it again reports a duplicate.
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
 	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
@@ -142,14 +141,14 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	}
 }
 
-// If one entry cannot be read, ApplyBatch fails, and does not apply the good entry before it either.
+// If one entry cannot be decoded, ApplyBatch fails, and does not apply the valid entry before it either.
 func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	good, err := (&Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}}}).Encode()
 	must(t, err)
 
-	// Entries of a newer release: an unknown encoding and cluster version.
+	// Two entries as a newer release might write them: one has an unknown encoding, the other an unknown cluster version.
 	newer := append([]byte{2}, good[1:]...)
 	raise := Command{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(MaxClusterVersion + 1)}
 	upgrade, err := (&Batch{Time: fx.now, Commands: []Command{raise}}).Encode()
@@ -175,8 +174,7 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	fx.propose(Command{Type: TickCommand}) // good entries can still be applied
 }
 
-// Entries whose index was applied before change nothing. Their commands get the result Unavailable, and a configuration
-// entry gets no result.
+// Reapplying Raft entries changes nothing. Their commands get an Unavailable error, and a configuration entry gets no result.
 func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -22,8 +22,9 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// BenchmarkLongHistory measures the CPU time of resolver and store together, for 20 passports with 900 operations that take
-// turns. The reference is 20 passports with one operation and as many strands. The metric long/short should be at most 2.
+// BenchmarkLongHistory measures the combined CPU time of resolver and store for round-robin lookups of 20 passports with 900
+// operations each. The baseline is 20 passports with one operation and the same number of strands. The metric long/short should
+// be at most 2.
 func BenchmarkLongHistory(b *testing.B) {
 	for _, strands := range []int{1, registry.MaxStrands} {
 		b.Run("strands="+strconv.Itoa(strands), func(b *testing.B) {
@@ -42,7 +43,7 @@ func BenchmarkLongHistory(b *testing.B) {
 			b.Run("prove one", func(b *testing.B) { compareCPU(b, long[:1], short[:1], prove) })
 			b.Run("page", func(b *testing.B) { compareCPU(b, long, short, pageViewer(b, n, r)) })
 
-			// This comes last, because the store's compactions also change the heap at first.
+			// Measure memory last, because the store's early compactions also change the heap size.
 			estimate := sizeOf(b, r, long[0])
 			freed := -heapGrowth(long, func(id registry.ID) { must(b, r.Forget(id)) })
 			b.Logf("Forget frees %d KiB of a long history, whose size is estimated at %d KiB", freed>>10, estimate>>10)
@@ -66,8 +67,9 @@ func newAgedCountry(b *testing.B) *network {
 	return &network{xa: fx, trust: trust}
 }
 
-// agedPassports creates passports as a wallet does, with an everyday key below the strongest. Each has one public strand, and 30
-// operations a day. With more strands, each operation replaces a private one.
+// agedPassports creates passports with long histories, at 30 operations a day. As in a wallet, updates are signed with a key
+// below the strongest. Each passport has one public strand. If strands > 1, the others are private, and each update replaces one
+// of them.
 func (fx *fixture) agedPassports(count, operations, strands int) (ids []registry.ID) {
 	provider := fx.createProvider("Vault " + strconv.Itoa(operations))
 	public := fx.newStrand("purchases", provider.id)
@@ -98,10 +100,10 @@ func (fx *fixture) agedPassports(count, operations, strands int) (ids []registry
 	return ids
 }
 
-// heapGrowth returns by how many bytes the live heap grows for each call.
+// heapGrowth calls call for each ID, and returns the average growth of the live heap per call, in bytes.
 func heapGrowth(ids []registry.ID, call func(registry.ID)) int {
 	live := func() int {
-		for range 3 { // pools and finalizers keep garbage for further cycles
+		for range 3 { // pools and finalizers need several cycles to free memory
 			runtime.GC()
 		}
 		var stats runtime.MemStats
@@ -124,7 +126,8 @@ func sizeOf(b *testing.B, r *resolver.Resolver, id registry.ID) int {
 	return history.Size()
 }
 
-// compareCPU alternates between rounds of 20 calls for the long passports and for the short ones.
+// compareCPU reports the CPU time per call for the passports with long and with short histories. It alternates between them in
+// rounds of 20 calls.
 func compareCPU(b *testing.B, long, short []registry.ID, call func(registry.ID)) {
 	const calls = 20
 	round := func(ids []registry.ID) float64 {
@@ -150,7 +153,8 @@ func compareCPU(b *testing.B, long, short []registry.ID, call func(registry.ID))
 	b.ReportMetric(longCPU/shortCPU, "long/short")
 }
 
-// lastRoute is an explorer.Router. All of the explorer's routes have the same handler.
+// lastRoute is an explorer.Router that keeps only the last handler registered. That is enough, because all of the explorer's
+// routes share one handler.
 type lastRoute func(http.ResponseWriter, *http.Request) error
 
 func (l *lastRoute) Handle(_ string, handle func(http.ResponseWriter, *http.Request) error) {
@@ -164,7 +168,7 @@ func pageViewer(b *testing.B, n *network, r *resolver.Resolver) func(registry.ID
 	var serve lastRoute
 	views := 0
 	return func(id registry.ID) {
-		if views%40 == 0 { // a new explorer has a new budget
+		if views%40 == 0 { // a new explorer resets the request budget
 			explorer.New(config).Mount(&serve)
 		}
 		views++

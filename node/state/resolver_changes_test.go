@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A company keeps a table by the rule of docs/recipes/customers.py, through two resolvers, outages and lost responses. Each row
-// that it would use must equal the registries at or after the row's time. SEED chooses the history.
+// A company caches records in a table with the algorithm of docs/recipes/customers.py, using two resolvers, through outages and
+// lost responses. Each row that it considers usable must match what the registries published at or after the row's as-of time.
+// The SEED environment variable selects the random history.
 func TestChangesKeepTableFresh(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.Virtual(t, func(t *testing.T) {
@@ -37,7 +38,7 @@ func TestChangesKeepTableFresh(t *testing.T) {
 type company struct {
 	*followedHistory
 	second *resolver.Resolver
-	calm   bool // no faults
+	calm   bool // turns fault injection off
 
 	cursor resolver.Cursor
 	asOf   map[registry.Country]wire.Time
@@ -52,11 +53,11 @@ type customerRow struct {
 	watch  []string // nil: the row is dirty
 }
 
-// truth is a record as the registries published it.
+// truth is the expected value of a record: what the registries had published at a given time.
 type truth struct {
 	at     wire.Time
 	record string
-	whole  bool // it is active, and no restore has lost a part of it
+	whole  bool // the record is active, and no restore has lost any part of it
 }
 
 // work runs a few rounds of the company's loop, at random moments between the resolvers' polls.
@@ -66,7 +67,8 @@ func (c *company) work() {
 		c.t.Cleanup(c.second.Close)
 	}
 
-	// A resolver that has proved a lost change withholds that strand. The registry's own state needs one without a past.
+	// A resolver withholds a strand if it once verified a change to it that a restore then lost. Use a new resolver, which has no
+	// such memory, to get the registry's actual state.
 	fresh := resolver.New(c, resolver.Options{Now: c.clock})
 	defer fresh.Close()
 	for _, id := range c.ids {
@@ -150,7 +152,7 @@ func (c *company) resolveDirtyRows() {
 	}
 }
 
-// lookUp returns a record without the members that change with time alone.
+// lookUp returns a record as JSON, without the fields that change merely because time passes.
 func (c *company) lookUp(r *resolver.Resolver, id registry.ID, after *resolver.Cursor) (record string, watch []string) {
 	found, err := r.Find(c.t.Context(), string(id), resolver.Query{After: after})
 	if e, failed := errors.AsType[*resolver.Error](err); failed {
@@ -165,7 +167,8 @@ func (c *company) lookUp(r *resolver.Resolver, id registry.ID, after *resolver.C
 	return c.text(found), found.Watch
 }
 
-// usable applies the recipe's rule, and returns the time up to which the row is complete.
+// usable reports whether docs/recipes/customers.py would use the row of id, and returns the time as of which the row is up to
+// date.
 func (c *company) usable(id registry.ID) (asOf wire.Time, _ bool) {
 	now := wire.Time(registry.MillisOf(c.clock()))
 	asOf = now
@@ -183,7 +186,7 @@ func (c *company) checkRows() {
 			continue
 		}
 
-		// The registry had each state until the next one was published.
+		// The row may match any state that was current at or after asOf. A state is current until the next one is published.
 		c.used++
 		all := c.truth[id]
 		for len(all) > 1 && all[1].at <= asOf {

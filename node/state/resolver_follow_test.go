@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A resolver follows three countries through a random history. After each step, all its answers must equal those of a resolver that
-// fetches each time, with their proofs. SEED chooses the history.
+// A resolver follows the logs of three countries through a random history. After each step, all its results, including their
+// proofs, must equal those of a resolver that fetches every time. The SEED environment variable selects the history.
 func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.Virtual(t, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
 
 		h.runSteps()
 
-		const typesInUse = 17 // all but those of credentials, which are reserved
+		const typesInUse = 17 // all leaf types but the reserved credential types
 		if types := h.leafTypes(); len(types) != typesInUse {
 			t.Errorf("the history has only these types of leaves: %v", types)
 		}
@@ -40,7 +40,8 @@ func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
 	})
 }
 
-// The resolver's shared compressor makes channels on its first use, which must not belong to a bubble.
+// useCompressorOutsideBubble initializes the resolver's shared compressor. It creates channels on first use, and they must not
+// belong to a synctest bubble.
 func useCompressorOutsideBubble(t *testing.T) {
 	outside := newNetwork(t)
 	outside.resolve(outside.newResolver(), outside.xa.createPassport(), noError)
@@ -48,21 +49,22 @@ func useCompressorOutsideBubble(t *testing.T) {
 
 var followedCountries = []registry.Country{"xa", "xb", "xc"}
 
-// followedHistory has passports of xa, each with a strand at a provider in xa and one at a provider in xb.
+// followedHistory drives a random history of passports in xa, for a resolver that follows the logs. Each passport has one strand
+// at a provider in xa and one at a provider in xb.
 type followedHistory struct {
 	*network
 	random     *rand.Rand
-	providers  []*org // of xa and of xb
+	providers  []*org // one in xa and one in xb
 	holders    []followedHolder
-	ids        []registry.ID          // all that are looked up
-	formerLogs string                 // lines of the trust file
+	ids        []registry.ID          // every ID that the test looks up
+	formerLogs string                 // trust file lines that precede the current logs
 	observe    func(*followedHistory) // runs after each change is published
 
 	turn                 sync.Mutex // held by the test while it changes the network
 	cache                resolver.Cache
 	following, reference *resolver.Resolver
 	lookups, extended    int
-	allExpire            bool // the last step must end every extension in xa
+	allExpire            bool // the last step must invalidate all cached results for xa
 }
 
 type followedHolder struct {
@@ -122,7 +124,8 @@ func (h *followedHistory) runSteps() {
 	}
 }
 
-// check lets every answer expire that is not extended, publishes, and lets the resolvers run.
+// check advances the clock past the refresh interval, so that a cached result expires unless the resolver extends it from the
+// log. It then publishes all logs and calls h.observe.
 func (h *followedHistory) check() {
 	h.advance(resolver.DefaultRefresh)
 	for _, fx := range h.all() {
@@ -134,7 +137,7 @@ func (h *followedHistory) check() {
 	h.observe(h)
 }
 
-// compareAnswers lets the resolver poll, and compares all its answers with fresh ones.
+// compareAnswers waits for the following resolver to poll, and compares each of its results with a fresh lookup.
 func (h *followedHistory) compareAnswers() {
 	time.Sleep(2 * time.Second)
 	synctest.Wait()
@@ -173,7 +176,8 @@ func (h *followedHistory) answer(r *resolver.Resolver, id registry.ID) string {
 }
 
 func (h *followedHistory) text(found *resolver.Result) string {
-	// No resolver fetches the keys of a provider in bad standing. It shows that provider's acceptance only if it has them anyway.
+	// A resolver does not fetch the keys of a provider that is not active, so Accepted depends on whether it has them already.
+	// Clear the field to make results comparable.
 	for i, s := range found.Strands {
 		if strings.HasPrefix(string(s.Withheld), "provider-") {
 			found.Strands[i].Accepted = false
@@ -184,7 +188,8 @@ func (h *followedHistory) text(found *resolver.Result) string {
 	return string(text)
 }
 
-// awaitFinal passes a recovery window. The answers are young when it ends, so they are not fetched again for their age.
+// awaitFinal advances the clock through a recovery window. It refreshes the cached results an hour before the end, so that they
+// are not refetched merely because of their age.
 func (h *followedHistory) awaitFinal() {
 	h.check()
 	h.advance(untilFinal - time.Hour)
@@ -205,7 +210,7 @@ func (h *followedHistory) leafTypes() map[merkle.Type]bool {
 	return types
 }
 
-// The steps of a history follow.
+// The remaining methods are the steps that runSteps shuffles.
 
 func (h *followedHistory) restart() {
 	h.turn.Unlock()
@@ -233,7 +238,8 @@ func (h *followedHistory) acceptOrWithdraw() {
 	h.xa.mustSucceed(h.xa.acceptFrom(h.all()[i], h.providers[i], p.id, p.strands[i].Digest, h.random.IntN(3) > 0))
 }
 
-// changeProvider moves both providers. A replaced key also voids all that it has accepted.
+// changeProvider changes the URL of both providers. At random it also replaces a provider's signing key, which voids that
+// provider's acceptances.
 func (h *followedHistory) changeProvider() {
 	for i, o := range h.providers {
 		o.url = fmt.Sprintf("https://vault.example/%d/", o.seq)
@@ -265,7 +271,8 @@ func (h *followedHistory) rename() {
 	h.setStatus(registry.OrgActive)
 }
 
-// revoke ends a provider that is never looked up itself, so that only its leaves tell of its changes.
+// revoke revokes a provider that the test never looks up directly, so that the resolver learns of its changes only from log
+// leaves.
 func (h *followedHistory) revoke() {
 	o := h.xa.createProvider("Doomed")
 	p := h.newHolder(o, h.providers[1])
@@ -283,7 +290,8 @@ func (h *followedHistory) move() {
 	h.xb.mustSucceed(h.xb.submitAllPages(ArrivalCommand, h.xa.arrivalOf(p.person, p.id)))
 }
 
-// erase deactivates with the weaker key, so the answer has a finalAt, which ends without a leaf.
+// erase deactivates a passport and later erases it. It deactivates with the weaker key, so that the result has a finalAt, which
+// expires without any new log leaf.
 func (h *followedHistory) erase() {
 	p := h.newHolder(h.providers...)
 	h.check()
@@ -313,7 +321,7 @@ func (h *followedHistory) changeTrust() {
 	h.allExpire = true
 }
 
-// restore loses a withdrawal that both resolvers have proved.
+// restore restores xa from a backup, which loses a withdrawal that both resolvers have verified.
 func (h *followedHistory) restore() {
 	p := h.newHolder(h.providers...)
 	h.check()

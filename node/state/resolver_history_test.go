@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// One resolver remembers histories throughout. After each step of a random history, its answers must equal those of a new
-// resolver. That one inherits the stored counts of the earlier new ones, since only those reveal a restore or a fork. SEED
-// chooses the history.
+// One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
+// created resolver. The new resolvers share one cache, because only the counts stored there let them detect a restore or a fork.
+// The SEED environment variable selects the history.
 func TestRememberingResolverAnswersLikeNewOne(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
@@ -30,7 +30,7 @@ func TestRememberingResolverAnswersLikeNewOne(t *testing.T) {
 	steps := slices.Repeat([]func(){h.update, h.undo, h.move, h.wait}, 3)
 	steps = append(steps, h.erase, h.restore, h.lengthenWindow, h.lengthenWindow)
 	h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
-	for _, step := range append(steps, h.forkLog) { // no answer of a forked log is accepted again
+	for _, step := range append(steps, h.forkLog) { // last, because a forked log is never trusted again
 		step()
 		h.check()
 	}
@@ -50,16 +50,16 @@ type rememberedHistory struct {
 	random     *rand.Rand
 	provider   *org
 	holders    []*travelling // the passports that the steps choose from
-	ids        []registry.ID // all that are looked up
-	formerLogs string        // lines of the trust file
+	ids        []registry.ID // every ID that the test looks up
+	formerLogs string        // trust file lines for the logs of earlier timelines
 
 	remembering                    *resolver.Resolver
-	counts                         resolver.Cache // of the new resolvers
+	counts                         resolver.Cache // the cache that all new resolvers share
 	outcomes                       map[resolver.Kind]int
 	entriesRemembering, entriesNew int
 }
 
-// travelling is a passport as in a wallet: its everyday key is not the strongest.
+// mobileHolder is a holder whose passport moves between countries. As in a wallet, its everyday key is not the strongest.
 type travelling struct {
 	*person
 	country int // index in network.all
@@ -80,14 +80,14 @@ func (h *rememberedHistory) newHolder() *travelling {
 	return p
 }
 
-// change gives a passport another key and another strand.
+// change replaces a passport's grant key and its strand.
 func (h *rememberedHistory) change(p *travelling) {
 	p.grantKey = testkit.Key()
 	strand := h.xa.newStrand("s"+strconv.FormatUint(p.seq, 10), h.provider.id)
 	h.home(p).mustUpdate(p.person, secondKey, p.record(strand.Digest), strand)
 }
 
-// check lets all answers expire, and compares the next ones.
+// check lets all cached results expire, and compares the remembering resolver's next results with those of a new resolver.
 func (h *rememberedHistory) check() {
 	h.t.Helper()
 	h.advance(resolver.DefaultRefresh)
@@ -128,13 +128,13 @@ func (h *rememberedHistory) answer(r *resolver.Resolver, id registry.ID, entries
 	return fmt.Sprintf("%s %s, mark %x", outcome.Kind, text, mark)
 }
 
-// passWindow lets the recovery window of each country pass.
+// passWindow advances every country's clock past the recovery window.
 func (h *rememberedHistory) passWindow() {
 	h.advance(h.xa.store.Policy().Window() + time.Second)
 	h.advance(time.Second)
 }
 
-// The steps of a history follow.
+// The remaining methods are the steps of the random history.
 
 func (h *rememberedHistory) update() {
 	p := h.anyHolder()
@@ -179,7 +179,8 @@ func (h *rememberedHistory) erase() {
 	h.xa.mustErase(p.person)
 }
 
-// lengthenWindow makes a final operation undoable again, without any new entry of its passport.
+// lengthenWindow extends the recovery window, which makes a final operation undoable again without any new log entry for its
+// passport.
 func (h *rememberedHistory) lengthenWindow() {
 	h.change(h.anyHolder())
 	h.passWindow()
@@ -194,7 +195,8 @@ func (h *rememberedHistory) lengthenWindow() {
 	}
 }
 
-// restore loses a proved change. The history then grows past its former length, and is finally repaired.
+// restore restores xa from a backup, which loses a change that the resolver has verified. The passport's history then grows past
+// its former length, and finally the holder repairs it with the strongest key.
 func (h *rememberedHistory) restore() {
 	p := h.newHolder()
 	h.check()
@@ -202,7 +204,8 @@ func (h *rememberedHistory) restore() {
 	atBackup := *p.person
 	h.change(p)
 
-	// The trust file names the new log early, so that the resolver has verified its histories with the same file.
+	// Add the new log to the trust file before the restore, so that the resolver verifies its cached histories with the trust
+	// file that also applies afterwards.
 	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()
 	old := "log " + h.xa.store.Log().Published().Key + "\n"
@@ -220,7 +223,7 @@ func (h *rememberedHistory) restore() {
 	h.xa.mustUpdate(p.person, firstKey, p.record())
 }
 
-// forkLog continues the same log with another, longer history.
+// forkLog forks xa's log: it replaces a published change with a different, longer history under the same log name.
 func (h *rememberedHistory) forkLog() {
 	p := h.newHolder()
 	h.check()

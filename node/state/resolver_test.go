@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// These tests run a real resolver against the stores of three countries. The network of network_test.go acts as its
-// root zone and its HTTP transport.
+// These tests run a real resolver against the stores of three countries. The network type serves as the resolver's root zone and
+// HTTP transport.
 
 // Registry implements resolver.Trust.
 func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
@@ -38,18 +38,19 @@ func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Regi
 	return resolver.Registry{Nodes: []string{"http://" + string(c)}, Signers: n.trust, Transport: n}, nil
 }
 
-// setFailure makes a country fail. The fetches that a search has abandoned may still be running.
+// setFailure makes requests to country c fail with the given kind. It is safe for concurrent use, because fetches that a search
+// has abandoned may still be running.
 func (n *network) setFailure(c registry.Country, kind resolver.Kind) { n.failures.Store(c, kind) }
 
 func (n *network) clearFailures() { n.failures.Clear() }
 
-// failure returns how a country fails when a resolver asks it.
+// failure returns the failure injected for country c, or noError.
 func (n *network) failure(c registry.Country) resolver.Kind {
 	kind, _ := n.failures.LoadOrStore(c, noError)
 	return kind.(resolver.Kind)
 }
 
-// hasLeft is the failure of a country that has left the federation.
+// hasLeft is the failure kind that simulates a country that has left the federation.
 const hasLeft resolver.Kind = "left"
 
 // Remaining implements resolver.Federation.
@@ -62,7 +63,7 @@ func (n *network) Remaining(left registry.Country) (all []registry.Country) {
 	return all
 }
 
-// RoundTrip answers as a node of the country in the host name.
+// RoundTrip serves a request as a node of the country named by the URL's host.
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	fx := n.all()[r.URL.Host[1]-'a'] // the hosts are xa, xb and xc
 	out := httptest.NewRecorder()
@@ -77,7 +78,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch n.failure(fx.country) {
 	case resolver.Unreachable:
 		return nil, io.EOF
-	case resolver.Moved: // a node leaves the history out, and names another country
+	case resolver.Moved: // the node omits the history, and claims a move to xc
 		if b, err := proof.ParseBundle(body); err == nil {
 			b.Record.Entries, b.Record.To = nil, "xc"
 			body = b.JSON()
@@ -98,7 +99,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// serve answers a request for a tile or a bundle.
+// serve handles a request for a tile or a bundle.
 func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 	if tile, err := merkle.ParseTile(r.URL.Path[1:]); err == nil {
 		body, err = fx.store.Log().Tile(tile)
@@ -120,7 +121,6 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 	return wire.TypeJSON, b.JSON(), err
 }
 
-// newResolver returns a new resolver with an empty cache.
 func (n *network) newResolver() *resolver.Resolver {
 	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Now: func() time.Time { return n.xa.now.Time() }})
 	n.t.Cleanup(r.Close)
@@ -149,8 +149,8 @@ func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (
 	return found, e
 }
 
-// The passport is in xa and its provider in xb. A resolver shows the endpoint only if xb proves that the provider is in
-// good standing.
+// The passport is in xa and its provider in xb. A resolver shows the strand's endpoint only if xb proves that the provider is
+// active.
 func TestResolverProvesForeignProviders(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
@@ -162,7 +162,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	wantStrand := func(r *resolver.Resolver, want string, stale bool) {
 		t.Helper()
 		n.advance(resolver.DefaultRefresh)
-		for range 2 { // the second is from the cache
+		for range 2 { // the second lookup hits the cache
 			found, _ := n.resolve(r, alice, noError)
 			if s := found.Strands[0]; string(s.Withheld)+strings.Join(s.Endpoint, "") != want || found.Proof.Stale != stale {
 				t.Errorf("got strand %+v and proof %+v, want %s and stale %t", s, found.Proof, want, stale)
@@ -175,8 +175,8 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	endpoint := vault.url + d.Strand.Path + "/"
 	wantStrand(warm, endpoint, false)
 
-	// The provider's country fails in each way. Only if it is unreachable does a cached endpoint stay, marked as
-	// stale.
+	// Make the provider's country fail in each possible way. The resolver still serves the cached endpoint, marked as stale, only
+	// if the country is unreachable.
 	cases := map[resolver.Kind]string{
 		resolver.Unreachable:  "country-unreachable",
 		resolver.Suspended:    "country-suspended",
@@ -207,7 +207,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	n.resolve(warm, &vault.person, resolver.Unreachable) // a suspended provider is never served stale
 }
 
-// After each step of four moves, a resolver with a warm cache and a new one must find the passport.
+// After each step of four moves, both a resolver with a warm cache and a new resolver must locate the passport.
 func TestResolverFollowsMoves(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
@@ -258,8 +258,8 @@ func TestResolverFollowsMoves(t *testing.T) {
 	n.resolve(n.newResolver(), alice, resolver.Gone)
 }
 
-// The old country shows that the passport has moved, and then serves a fork of its log in which it has not.
-// The resolver must refuse the second answer, and return evidence that an auditor accepts.
+// The old country proves that the passport has moved, and then serves a fork of its log in which the passport never moved. The
+// resolver must reject the second response, and return evidence that an auditor accepts.
 func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
@@ -270,7 +270,7 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n.resolve(r, alice, resolver.Moved)
 	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, n.xa.arrivalOf(alice, alice.id)))
 
-	// From here on, the fork answers for xa. It gets more entries, so that it does not merely look out of date.
+	// From here on, the fork serves xa's requests. Add entries to the fork, so that it does not merely look out of date.
 	branch.now, n.xa = n.xa.now, branch
 
 	for range 5 {
@@ -292,8 +292,8 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	}
 }
 
-// The passport has moved to xb. If xa names another destination without proof, the answer is unverifiable, and is not
-// remembered.
+// The passport has moved to xb. If xa names another destination without proof, the resolver reports the response as unverifiable
+// and does not cache it.
 func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
@@ -307,8 +307,8 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.resolve(r, alice, noError)
 }
 
-// A passport moves from xc to xb, xc and xa, and then leaves for xb again. Until it arrives, xb still points to xc from
-// the first stay. The resolver must not follow that pointer, whether xb has kept or purged its rows.
+// A passport moves from xc to xb, xc and xa, and then leaves for xb again. Until it arrives, xb still has the forwarding pointer
+// to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the passport's rows.
 func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
@@ -362,7 +362,7 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 
 	n.resolve(r, moving, resolver.Moved)
 	n.resolve(r, stayed, resolver.Suspended)
-	r.Close() // no question is under way any more
+	r.Close() // no request is in flight after this
 
 	// The search through the remaining countries must not reveal identifiers to them.
 	for _, asked := range n.requests {
@@ -372,7 +372,7 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 		}
 	}
 
-	// A right hint spares the search. A wrong one does no harm.
+	// A correct hint avoids the search. A wrong hint is harmless.
 	for hint, mayAskOthers := range map[registry.Country]bool{"xc": false, "xb": true, "xa": true, "zz": true} {
 		r = n.newResolver()
 		n.requests = nil
@@ -390,7 +390,7 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	// An unreachable country matters only if the passport is not found elsewhere.
 	n.setFailure("xb", resolver.Unreachable)
 	n.resolve(n.newResolver(), movedOut, noError)
-	n.resolve(n.newResolver(), stayed, resolver.Unreachable) // it may be there
+	n.resolve(n.newResolver(), stayed, resolver.Unreachable) // the passport might be in xb
 	n.setFailure("xb", hasLeft)
 	n.resolve(n.newResolver(), far, noError)
 
@@ -399,8 +399,8 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n.resolve(n.newResolver(), movedOut, resolver.Suspended)
 }
 
-// The resolver last saw two passports in xb, which then leaves the federation. It still finds the one that has returned
-// to xa.
+// The resolver last saw two passports in xb, which then leaves the federation. The resolver still finds the passport that has
+// moved back to xa.
 func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()

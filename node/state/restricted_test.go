@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// nextPolicy returns the next policy, with these keys.
+// nextPolicy returns the next version of the policy, with the given accreditation keys and service keys.
 func (fx *fixture) nextPolicy(accreditation []jws.Multikey, service ...jws.Multikey) registry.Policy {
 	p := *fx.store.Policy()
 	p.Version++
@@ -49,7 +49,8 @@ func TestRestrictedKeyOnlyApprovesAndSuspends(t *testing.T) {
 		}
 	}
 
-	// A leader of an older release proposes the revocation. All nodes must apply it, and a retry gets the first result.
+	// Propose the revocation unchecked, as a leader of an older release would. All nodes must apply it, and a retry gets the
+	// original result.
 	content := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgRevoked, Epoch: 2, Iat: fx.now.Unix()}
 	revocation, err := content.Sign(daily)
 	must(t, err)
@@ -65,7 +66,8 @@ func TestRestrictedKeyIsJudgedByPolicyInForce(t *testing.T) {
 	daily := testkit.Key()
 	both := []jws.Multikey{fx.accreditationKey.Public().Multikey(), daily.Public().Multikey()}
 
-	// With all keys listed twice, none is restricted. So the key can restrict itself, and repeat that.
+	// If every accreditation key is also a service key, none is restricted. So the daily key can sign a policy that restricts it,
+	// and can resubmit that policy.
 	fx.mustSucceed(fx.submitPolicy(fx.nextPolicy(both, both...), fx.accreditationKey))
 	restricting := fx.nextPolicy(both, both[1])
 	fx.mustSucceed(fx.submitPolicy(restricting, daily))
@@ -75,7 +77,7 @@ func TestRestrictedKeyIsJudgedByPolicyInForce(t *testing.T) {
 	_, err := fx.submitPolicy(promoting, daily)
 	fx.wantRefused(registry.Forbidden, err)
 
-	// Applying the same policy, as from an older leader, must succeed.
+	// The same policy must still be applied if a leader of an older release proposes it.
 	signed, err := promoting.Sign(daily)
 	must(t, err)
 	must(t, fx.propose(Command{Type: PolicyCommand, Bytes: []byte(signed.Compact())})[0].Err)

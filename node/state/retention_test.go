@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A strand points from a passport to data at a provider. The signed record lists only its digest; the text behind that
-// digest is the strand's disclosure. These tests cover how long the store retains the disclosure of a removed strand.
-// Keys are ranked, with firstKey the strongest, and window is the time in which a stronger key may undo an
-// operation. p.record lists exactly the digests that it is given, so p.record() removes all strands. Times are in
-// milliseconds.
+// These tests cover how long the store retains the disclosure of a removed strand. A signed record lists only a strand's digest,
+// and the disclosure is the text behind that digest.
+//
+// firstKey is the strongest rotation key, and window is the recovery window. p.record lists exactly the digests that it is given,
+// so p.record() removes all strands. Times are in milliseconds.
 
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
@@ -45,14 +45,14 @@ func (fx *fixture) wantStrands(p *person, want ...registry.Disclosure) {
 	}
 }
 
-// If a weaker key removes a disclosure, it is kept as long as a stronger key can bring it back. It need not
-// be sent again within this time. After it, the disclosure is gone.
+// A disclosure that a weaker key removes is retained as long as a stronger key can undo the removal. During that time the holder
+// need not send it again. Afterwards it is deleted.
 func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		name string
 		wait registry.Millis
-		want int // disclosures kept
+		want int // the number of retained disclosures
 	}{
 		{"at the end of the window", window, 1},
 		{"a moment later", window + 1, 0},
@@ -74,7 +74,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 				t.Errorf("%d disclosures are kept, want %d", got, c.want)
 			}
 
-			// List the digest again without sending its disclosure. The strand returns only if that was retained.
+			// List the digest again without sending its disclosure. The strand reappears only if the disclosure was retained.
 			fx.mustUpdate(p, firstKey, p.record(d.Digest))
 			if c.want == 1 {
 				fx.wantStrands(p, d)
@@ -86,7 +86,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 	}
 }
 
-// Nobody can bring back what the strongest key has removed. So it is dropped at once.
+// A removal by the strongest key cannot be undone, so the disclosure is dropped at once.
 func TestStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -102,8 +102,8 @@ func TestStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A weak operation that can still be undone has the disclosure in its base. A strong operation on top of it
-// must not drop the disclosure.
+// A weaker key's update can still be undone, which would restore a record that has the disclosure. A later removal by the
+// top-ranked key must therefore not drop the disclosure.
 func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -115,7 +115,7 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	fx.now += 1000
 	stolen := p.record(d.Digest)
 	stolen.Rotation[0], stolen.Rotation[1] = stolen.Rotation[1], stolen.Rotation[0]
-	fx.mustUpdate(p, secondKey, stolen) // the weaker key makes itself the first
+	fx.mustUpdate(p, secondKey, stolen) // the weaker key promotes itself to first rank
 
 	fx.now += 1000
 	strong := p.record()
@@ -131,8 +131,8 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A recovery drops at once what only the undone operations referred to. It keeps the disclosures in the base
-// of the first undone operation, for a recovery window of its own.
+// A recover at once drops the disclosures that only the undone operations referred to. The disclosures of the record before the
+// first undone operation are retained for a new recovery window.
 func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -172,7 +172,7 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// If a dropped disclosure is sent again, its strand continues where it was, and so does the strand's log.
+// If a dropped disclosure is sent again, the strand keeps its acceptance, and the sequence numbers of its log entries continue.
 func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -208,7 +208,7 @@ func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// If a disclosure leaves the record and comes back, so does its acceptance.
+// A strand that is removed from the record and added again keeps its acceptance.
 func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -233,15 +233,15 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Submitting a known operation again with an additional disclosure does not store that disclosure.
+// Resubmitting an already applied operation with an additional disclosure does not store that disclosure.
 func TestReplayedOperationStoresNothing(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
 	p := newPerson(t)
-	hidden := fx.signOp(p, registry.Create, firstKey, noUndo, p.record(d.Digest))
-	fx.mustApply(p, hidden)
-	open, err := registry.ParseOperation(registry.AppendOperation(nil, hidden.Message(), []registry.Disclosure{d}))
+	undisclosed := fx.signOp(p, registry.Create, firstKey, noUndo, p.record(d.Digest))
+	fx.mustApply(p, undisclosed)
+	open, err := registry.ParseOperation(registry.AppendOperation(nil, undisclosed.Message(), []registry.Disclosure{d}))
 	must(t, err)
 
 	before := dump(t, fx.store)
@@ -254,7 +254,8 @@ func TestReplayedOperationStoresNothing(t *testing.T) {
 	fx.wantStrands(p)
 }
 
-// A strand whose disclosure is held, and not sent again, must not have the same id as a new one.
+// A new strand cannot have the same id as an existing strand, even if the update does not resend the existing strand's
+// disclosure.
 func TestNewStrandCannotReuseHeldID(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -268,7 +269,7 @@ func TestNewStrandCannotReuseHeldID(t *testing.T) {
 	}
 }
 
-// One entry drops only a bounded number of disclosures, however many are due. Ticks drop the rest.
+// One Raft entry drops only a bounded number of disclosures, however many have expired. Later ticks drop the rest.
 func TestSweepIsBounded(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -312,8 +313,8 @@ func TestSweepIsBounded(t *testing.T) {
 	fx.checkReplay()
 }
 
-// Once the first key has signed on top of a weaker key's operation, nobody can undo that operation any more.
-// What was kept only for an undo is dropped.
+// Once the strongest key has signed an operation after a weaker key's operation, the earlier operation can no longer be undone.
+// The disclosures retained for that undo are dropped.
 func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -331,7 +332,8 @@ func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// checkReplay applies the log to other stores, in other batches. They must get the same bytes.
+// checkReplay replays the Raft log into new stores, split into batches at different points. Each store must end up with identical
+// rows.
 func (fx *fixture) checkReplay() {
 	fx.t.Helper()
 	want := dump(fx.t, fx.store)
@@ -346,7 +348,7 @@ func (fx *fixture) checkReplay() {
 	}
 }
 
-// If two disclosures are removed one after the other, the first is also dropped first.
+// If two disclosures are removed at different times, each is dropped at the end of its own recovery window.
 func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

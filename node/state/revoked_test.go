@@ -31,7 +31,8 @@ func TestRevokedOrganisationCannotRenameItself(t *testing.T) {
 	fx.mustDeactivate(&o.person)
 }
 
-// A leader of an earlier release proposes such a change. All nodes must apply it alike.
+// A leader of an earlier release may propose renaming a revoked organisation. Every node must apply the rename, or their states
+// would diverge.
 func TestProposedRenameOfRevokedOrganisationIsApplied(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -55,8 +55,8 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 	}
 }
 
-// The rows must hold everything that package registry remembers. If it gains a field that the rows lack, that
-// field is forgotten between two operations.
+// The stored rows must cover every field of package registry's state types. If a type gains a field that its row lacks, the
+// field's value is lost between two operations.
 func TestRowsStoreEveryField(t *testing.T) {
 	t.Parallel()
 	n := 0
@@ -89,7 +89,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 		t.Errorf("accreditation %+v, want %+v", got, acc)
 	}
 
-	// For strands and keys, the row type must have a field of each name.
+	// For strands and keys, check only that the row type has a field of the same name for each field.
 	var s registry.Strand
 	for i := range reflect.TypeFor[registry.Strand]().NumField() {
 		name := reflect.TypeOf(s).Field(i).Name
@@ -156,7 +156,7 @@ func equalCommands(a, b Command) bool {
 	return a.Type == b.Type && bytes.Equal(a.Bytes, b.Bytes) && slices.Equal(a.Pins, b.Pins)
 }
 
-// Damaged rows give errors, never panics.
+// Decoding a corrupt row returns an error, and never panics.
 func FuzzRows(f *testing.F) {
 	s := openMem(f, vfs.NewMem())
 	defer s.Close()

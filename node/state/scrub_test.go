@@ -25,17 +25,18 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// The scrub compacts Pebble's tables until no file has the bytes of an erased row.
+// These tests cover the erasure scrub, which compacts Pebble's tables until no file contains the bytes of an erased row.
 
 func allQueuedKeys(s *Store) ([][]byte, error) {
 	keys, _, err := s.queuedKeys(0, s.ErasureIndex(), math.MaxInt)
 	return keys, err
 }
 
-// scale is how many times smaller the tables and levels of a scaledStore are.
+// scale is the factor by which a scaledStore's tables and levels are smaller than a real store's.
 const scale = 1024
 
-// scaledStore is a store whose few megabytes have the shape of as many gigabytes. Its rows are not records.
+// scaledStore is a store with scaled-down Pebble tables, so that a few megabytes produce the level structure of as many
+// gigabytes. Its rows are filler, not records.
 type scaledStore struct {
 	*Store
 	t   *testing.T
@@ -85,7 +86,8 @@ func (s *scaledStore) write(count int, text string) (keys [][]byte) {
 	return keys
 }
 
-// erase deletes and queues each key in an entry of its own, without a time, as earlier releases did.
+// erase deletes each key and queues it for the erasure scrub, each under its own Raft index. As in earlier releases, the queue
+// rows have no timestamp.
 func (s *scaledStore) erase(keys [][]byte) {
 	applied := s.visible.Load().applied
 	for _, key := range keys {
@@ -102,7 +104,7 @@ func (s *scaledStore) erase(keys [][]byte) {
 	must(s.t, s.Flush())
 }
 
-// filesHold reports whether any file has the text. It must be called in a synctest bubble.
+// filesHold reports whether any database file contains text. It must be called in a synctest bubble.
 func (s *scaledStore) filesHold(text string) bool {
 	synctest.Wait()
 	names, err := s.fs.List("state")
@@ -120,8 +122,9 @@ func (s *scaledStore) filesHold(text string) bool {
 	return false
 }
 
-// The scrub removes erased values from all files and keeps the other rows, even across crashes. No compaction reads more
-// than a quarter of the store. In all it writes at most three times the store, and at most 1 MiB for each erasure.
+// The erasure scrub removes erased values from all files and keeps the other rows, even across crashes. No single compaction
+// reads more than a quarter of the store. In total, the scrub writes at most three times the store's size, and at most 1 MiB per
+// erasure.
 func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 	t.Parallel()
 	for _, erased := range []int{3, maxSelectiveRows + 100} {
@@ -152,7 +155,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 
 			must(t, s.BeginScrub(t.Context(), 1))
 			for step := 1; s.ScrubStatus().Running; step++ {
-				synctest.Wait() // or the compactions that Pebble starts after a restart or a flush would count as the scrub's
+				synctest.Wait() // keeps Pebble's own compactions out of the scrub's byte counts
 				must(t, s.ScrubStep(t.Context()))
 				s.write(5, "stays")
 				if step%10 == 0 {
@@ -185,8 +188,8 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 	}
 }
 
-// A pass covers only the erasures from before its start. Erasure 1 precedes the pass here, so only erasure 2 stays
-// queued.
+// A pass of the erasure scrub covers only the erasures made before it started. Here erasure 1 precedes the pass, so only erasure
+// 2 stays queued.
 func TestErasureDuringPassStaysQueued(t *testing.T) {
 	t.Parallel()
 	s := newScaledStore(t, vfs.NewMem())

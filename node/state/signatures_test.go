@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fixtureBelowSignaturesVersion returns a fixture at the last cluster version that applies a bad signature.
+// fixtureBelowSignaturesVersion returns a fixture at the last cluster version that still applies commands with bad signatures.
 func fixtureBelowSignaturesVersion(t *testing.T) *fixture {
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	t.Cleanup(func() { _ = fx.store.Close() })
@@ -33,7 +33,7 @@ func (fx *fixture) foreignEntry(commands ...Command) Entry {
 	return Entry{Index: fx.index, Term: 1, Data: data}
 }
 
-// follow applies a command that another node has proposed.
+// applyAsFollower applies a command that another node has proposed.
 func (fx *fixture) follow(c Command) Result {
 	fx.t.Helper()
 	results, err := fx.store.ApplyBatch([]Entry{fx.foreignEntry(c)})
@@ -110,7 +110,8 @@ func TestBadSignatureIsRejected(t *testing.T) {
 	}
 }
 
-// Stored logs and nodes of 0.19.0 apply a bad signature, except that of a policy.
+// Below cluster version 8, a command with a bad signature is reported but still applied, unless it is a policy. This matches
+// release 0.19.0 and stored Raft logs.
 func TestBadSignatureIsOnlyReportedBelowVersion8(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
@@ -125,7 +126,8 @@ func TestBadSignatureIsOnlyReportedBelowVersion8(t *testing.T) {
 	}
 }
 
-// The key of an acceptance is that of the pinned record, also if the same call of ApplyBatch replaces the key first.
+// An acceptance is verified with the key in the provider record that its command pins, even if an earlier command in the same
+// ApplyBatch call has only just replaced the key.
 func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -154,7 +156,7 @@ func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
 	}
 }
 
-// Whichever byte of a signed object is damaged after encoding, the leader rejects the command as its followers do.
+// If any byte of a signed object is corrupted after encoding, the leader rejects the command, as its followers do.
 func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -178,7 +180,8 @@ func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
 	}
 }
 
-// If damage stops the followers, their error advises no upgrade, and the leader survives for dcann cluster recover.
+// If a corrupt entry stops the followers, their error reports corruption and does not advise an upgrade. The leader keeps
+// running, so that dcann cluster recover can use it.
 func TestLeaderSurvivesDamageThatStopsFollowers(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
@@ -203,8 +206,8 @@ func TestLeaderSurvivesDamageThatStopsFollowers(t *testing.T) {
 	}
 }
 
-// TestSignatureVectors pins the cases in which signature libraries differ. A changed result would split a cluster, and would make
-// stored logs replay differently. The suite arm64 runs this test too.
+// TestSignatureVectors pins the results for edge cases on which signature libraries disagree. A changed result would split a
+// cluster, and would make stored Raft logs replay differently. CI's arm64 suite runs this test too.
 func TestSignatureVectors(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/signatures.json")

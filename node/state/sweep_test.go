@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The sweep deletes disclosures whose retention has ended, a bounded number with each Raft entry.
+// These tests cover the sweep, which deletes expired disclosures, a bounded number per Raft entry.
 
-// backlog is a deterministic fixture in which more disclosures are due than one entry sweeps. The last in the queue is
-// strand, which was in the record of holder. Its provider has accepted, withdrawn and accepted it again.
+// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field strand is the last
+// disclosure in the sweep queue. It was in holder's record, and provider has accepted it, withdrawn and accepted it again.
 type backlog struct {
 	*fixture
 	provider *org
@@ -112,8 +112,8 @@ func fixedKey(name string) jws.PrivateKey {
 	return testkit.SeededKey(seed[:])
 }
 
-// A disclosure is sent again while it waits for the sweep. Its strand comes back as it was: accepted, and
-// with its count of acceptances. So no journal entry repeats a number, and no row is overwritten.
+// A disclosure is resent while it is queued for the sweep. Its strand must return unchanged: accepted, and with its acceptance
+// count. Otherwise a log entry would repeat a sequence number, and a row would be overwritten.
 func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxClusterVersion)
@@ -145,9 +145,9 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	b.wantStrands(b.holder, b.strand)
 }
 
-// A registry at cluster version 1 may have nodes of the first release, and logs of that release are replayed. So what
-// cluster version 1 writes must never change, mistakes included. The hash is the one that the first release computes
-// for these entries.
+// A registry at cluster version 1 may have nodes of the first release, and may replay that release's Raft logs. The rows written
+// at version 1 must therefore never change, bugs included. The expected hash is the one that the first release computes for these
+// entries.
 func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
@@ -168,8 +168,8 @@ func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	}
 }
 
-// At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must not
-// overwrite them.
+// At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must recover the count,
+// so that new acceptances do not overwrite the stored ones.
 func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
@@ -191,7 +191,7 @@ func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
 	b.checkIntegrity()
 }
 
-// What a provider has said about an erased passport is gone at once, although its rows are purged in steps.
+// Resubmitting an acceptance for an erased passport returns Gone at once, although the passport's rows are purged in steps.
 func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -212,8 +212,8 @@ func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	fx.wantRefused(registry.Gone, errorOf(fx.submit(fx.store.Check(last, fx.now))))
 }
 
-// With a longer recovery window, a holder can undo an operation after the disclosures that it removed were
-// due. They are gone all the same, whether the sweep has reached them or not.
+// After a policy lengthens the recovery window, a holder can undo an operation whose removed disclosures have already expired.
+// Those disclosures are not restored, whether or not the sweep has deleted them yet.
 func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, maxSweep} {
@@ -248,15 +248,14 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	}
 }
 
-// A state is not opened if its journal does not end where the counters say. Otherwise new entries would
-// overwrite old ones.
+// Open fails if the log does not end at the position that the counters record. Otherwise new entries would overwrite old ones.
 func TestJournalEndIsChecked(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
 	fx.createPassport()
 
-	// Add a journal entry behind the store's back.
+	// Add a log entry directly, without updating the counters.
 	must(t, fx.store.db.Set(journalKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
 	must(t, fx.store.Close())
 

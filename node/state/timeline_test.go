@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A timeline is the life of a registry between two restores. Its Position and Index say how much of the journal
-// and of the Raft log it shares with the timeline before it.
+// A timeline is a registry's history between two restores. Its Position and Index say how much of the registry's log and of the
+// Raft log it shares with the previous timeline.
 
 // A registry gets its name and its first timeline when its cluster version rises above 1. Each write then
 // reports the timeline in which it was made.
@@ -40,14 +40,14 @@ func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
 		t.Errorf("first timeline: Epoch = %d, want at least the time, %d", first.Epoch, fx.now)
 	}
 
-	// Position is 2, because the journal had the two passports when the cluster version rose.
+	// Position is 2, because the log held the two passports' entries when the cluster version rose.
 	wantFirst := Timeline{Epoch: first.Epoch, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
 		t.Errorf("first timeline: got %+v, want %+v", first, wantFirst)
 	}
 
-	// A restore to position 1 and Raft index 2 begins a second timeline. Its epoch is higher, although the clock
-	// stands still.
+	// A restore to position 1 and Raft index 2 begins a second timeline. Its timeline number is higher, although the clock has
+	// not advanced.
 	r := fx.mustSucceed(fx.submit(TimelineProposal(1, 2), nil, nil))
 	second := fx.store.Timelines().Present()
 	switch {
@@ -78,7 +78,7 @@ func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
 		t.Errorf("known write: got %+v, %v, want epoch %d", known, err, second.Epoch)
 	}
 
-	// Timelines survive a restart, and another node derives the same ones from the log.
+	// Timelines survive a restart, and another node derives the same ones from the Raft log.
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
 	all := fx.store.Timelines()
@@ -98,7 +98,7 @@ func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
 	wantSameDump(t, "another node", dump(t, other), want)
 }
 
-// A timeline cannot claim to share more of the journal or of the Raft log than exists.
+// A timeline cannot claim to share more of the registry's log or of the Raft log than exists.
 func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -119,7 +119,7 @@ func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	}
 }
 
-// A node at cluster version 1 does not know the command, like a node of a release without it.
+// At cluster version 1, the timeline command is unreadable, as it is for a release that predates it.
 func TestTimelineNeedsVersion2(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
@@ -134,7 +134,7 @@ func TestTimelineNeedsVersion2(t *testing.T) {
 	}
 }
 
-// Shared returns how much of an earlier timeline's history is still part of the present one.
+// Timelines.Shared returns how much of an earlier timeline's history is still part of the current timeline.
 func TestSharedHistory(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
@@ -145,12 +145,12 @@ func TestSharedHistory(t *testing.T) {
 		{Epoch: 40, Position: 5, Index: 20},
 	}
 
-	// The keys are epochs. 11 and 50 never existed.
+	// The keys are timeline numbers. Timelines 11 and 50 never existed.
 	cases := map[uint64]struct {
 		position, index uint64
 		known           bool
 	}{
-		0:  {position: all, index: all, known: true}, // the present one
+		0:  {position: all, index: all, known: true}, // 0 means the current timeline
 		40: {position: all, index: all, known: true},
 		30: {position: 5, index: 20, known: true},
 		20: {position: 3, index: 12, known: true}, // the minimum over all later restores

@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// logBadSignature applies a valid object after altering its signature, as a faulty leader could. It returns the entry's time.
+// logBadSignature corrupts the signature of a valid object and applies it, as a faulty leader could. It returns the log entry's
+// time.
 func (fx *fixture) logBadSignature(o registry.Signed) wire.Time {
 	fx.t.Helper()
 	fx.now += 1000
@@ -21,7 +22,7 @@ func (fx *fixture) logBadSignature(o registry.Signed) wire.Time {
 	return wire.Time(fx.now)
 }
 
-// wantHistories expects the same result from one call, and from one call for each record.
+// wantHistories checks the result of VerifyHistories, both in a single call and resumed after each record.
 func (fx *fixture) wantHistories(t *testing.T, want wire.HistoryCheck) {
 	t.Helper()
 	for _, inOneCall := range []bool{true, false} {
@@ -57,7 +58,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	first := fx.logBadSignature(update)
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 2, Unchecked: 1}) // not yet published
 
-	// Undoing the update does not help.
+	// The history stays unverifiable even after the update is undone.
 	victim.head = update.Name
 	victim.seq = update.Seq
 	fx.mustRecover(victim, 0, update.Name, victim.record())
@@ -73,7 +74,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	fx.logBadSignature(fx.signAcceptance(vault, customer.id, strand.Digest, true))
 	fx.publish()
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 1, Unverifiable: 3, FirstBadEntry: first})
-	fx.checkIntegrity() // backups must go on
+	fx.checkIntegrity() // must still pass, or backups would stop
 
 	fx.mustAccept(vault, customer.id, strand.Digest)
 	fx.publish()

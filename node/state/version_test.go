@@ -17,13 +17,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The cluster version says which commands and members all nodes understand.
+// These tests cover the cluster version, which says which commands and JSON members all nodes understand.
 
-// A committed command that this release cannot read stops the node, and changes nothing.
-// Other nodes have applied it, so a node that merely refused it would silently go on with another state.
+// A committed command that this release cannot read stops the node, and changes nothing. Other nodes have applied the command, so
+// a node that merely rejected it would silently diverge from them.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
-	fx := fixtureBelowSignaturesVersion(t) // a higher cluster version rejects the commands that lack a valid signature
+	fx := fixtureBelowSignaturesVersion(t) // later versions would reject these commands as unsigned
 	person := fx.createPassport()
 
 	sign := func(typ, payload string) string {
@@ -76,7 +76,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	}
 
 	for _, tt := range cases {
-		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}} // the unreadable one is command 1
+		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}} // the unreadable command has index 1
 		data, err := b.Encode()
 		must(t, err)
 		_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
@@ -98,7 +98,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	}
 
 	wantSameDump(t, "after commands that cannot be read", dump(t, fx.store), before)
-	fx.propose(Command{Type: TickCommand}) // the next release can go on from here
+	fx.propose(Command{Type: TickCommand}) // the store can still apply entries
 }
 
 // anyAcceptance creates a provider and a passport, and returns the text of a valid acceptance.
@@ -109,7 +109,7 @@ func (fx *fixture) anyAcceptance() string {
 	return fx.signAcceptance(o, fx.createPassport(d).id, d.Digest, true).Message().Compact()
 }
 
-// An object that uses a new feature is refused until the cluster has reached the cluster version of that feature.
+// An object that uses a new feature is rejected until the cluster version that introduces the feature is reached.
 func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 	t.Parallel()
 
@@ -157,8 +157,8 @@ func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 	}
 }
 
-// FuzzWhatIsProposedIsApplied signs any payload, as a hostile client can. If the parsers let it through to a
-// proposer, Apply must answer with a result. Bytes that a client chose must never stop the nodes.
+// FuzzClientPayloadNeverStopsNode signs arbitrary payloads, as a hostile client can. If a payload passes the leader's parsers,
+// ApplyBatch must return a result for it and not fail, because a failure would stop every node.
 func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	s := openMem(f, vfs.NewMem())
 	f.Cleanup(func() { _ = s.Close() })
@@ -241,8 +241,8 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	})
 }
 
-// readAsProposer returns what a proposer puts into a command for an object, whatever the proposer's state
-// says about it. It returns nil if the form of the object is not accepted.
+// readAsProposer returns the command bytes that a leader would propose for a signed object, skipping all checks against the
+// state. It returns nil if the object is malformed.
 func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte {
 	raw := []byte(msg.Compact())
 	switch typ {
@@ -267,9 +267,8 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 	return nil
 }
 
-// Releases that are built with different versions of Go have different Unicode
-// tables. But they must accept and write the same. So the rules have tables of their own, which belong to a
-// cluster version.
+// Releases built with different Go versions have different Unicode tables, but must accept the same input and write the same
+// rows. The rules therefore use their own tables, which are tied to a cluster version.
 func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 	t.Parallel()
 	// These functions of the packages strings and bytes use Go's Unicode tables.

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// zoneVersion returns a zone version whose two hashes repeat digit.
+// zoneVersion returns a zone version whose two hashes each consist of digit repeated 64 times.
 func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	sum := strings.Repeat(digit, 64)
 	return registry.ZoneVersion{
@@ -36,7 +36,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 		{zoneVersion(2, 5, "a"), false}, // the same again
 		{zoneVersion(2, 4, "a"), false}, // older targets
 		{zoneVersion(1, 6, "a"), false}, // an older root
-		{zoneVersion(2, 6, "b"), false}, // another root of the same version
+		{zoneVersion(2, 6, "b"), false}, // a different root with the same version
 		{zoneVersion(2, 7, "a"), true},
 		{zoneVersion(3, 8, "b"), true},
 	}

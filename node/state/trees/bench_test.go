@@ -41,7 +41,8 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 	return db
 }
 
-// BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
+// BenchmarkLoad measures how much loading the Merkle log and map adds to a node's startup time. Few of their rows fit in the
+// block cache.
 func BenchmarkLoad(b *testing.B) {
 	db := newFilledDB(b, testkit.Size(*subjects, 2000))
 	for b.Loop() {

@@ -12,7 +12,7 @@ import (
 // This file loads the Merkle map at startup. Only the top of the map is kept in memory. It is rebuilt from the stored
 // hashes of the subtrees below it, which are called buckets.
 
-// bucket is the name and the root hash of one such subtree.
+// bucket is the name and the root hash of a small subtree at the bottom of the Merkle map.
 type bucket struct {
 	name []byte
 	hash merkle.Hash
@@ -55,7 +55,7 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 		batch := make([]bucket, 0, bucketBatchSize)
 		names := make([]byte, 0, 4*bucketBatchSize) // one allocation for the names of the whole batch
 		for ; it.Valid() && len(batch) < bucketBatchSize; it.Next() {
-			name := it.Key()[2:] // after the two bytes of the key space
+			name := it.Key()[2:] // skip the two-byte key prefix
 			hash := it.Value()
 			if len(hash) != len(merkle.Hash{}) {
 				return fmt.Errorf("the stored Merkle map is invalid: bucket %x has a hash of %d bytes", name, len(hash))

@@ -10,16 +10,12 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file verifies the two stored Merkle trees. The log has one leaf for each entry of the journal (the change feed),
-// and its hashes are stored in blocks called tiles. The map has one row for each subject, such as a record. A seal is a
-// leaf of the log that records the root of the map.
-
-// Check verifies the stored trees. It rebuilds the log from the journal and the map from its rows, and compares both
-// with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, it
-// checks the links: the intermediate hashes that are stored to speed up proofs.
+// Check verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from its rows, and compares both
+// with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, it checks the
+// links: the intermediate hashes that are stored to speed up proofs.
 //
-// journal must return at least one leaf, beginning at position from. r must not change during the call.
-func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]merkle.Leaf, error)) error {
+// readLeaves must return at least one leaf, beginning at position from. r must not change during the call.
+func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]merkle.Leaf, error)) error {
 	stored, err := Load(r)
 	if err != nil {
 		return err
@@ -32,7 +28,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 			return err
 		}
 
-		leaves, err := journal(rebuilt.Size())
+		leaves, err := readLeaves(rebuilt.Size())
 		if err != nil {
 			return err
 		}
@@ -86,8 +82,8 @@ func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 	return s.rows.Next()
 }
 
-// checkMap rebuilds the map from its rows. It compares the root with that of t, and with last, the log's last leaf, if
-// that is a seal.
+// checkMap rebuilds the map from its rows, and compares the root with t.Map's. If last, the log's last leaf, is a seal, the root
+// must match that seal too.
 func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) error {
 	rows, err := openRows(r)
 	if err != nil {

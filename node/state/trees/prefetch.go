@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file reads the rows that an update of the map needs: those of each bucket with a changed subject. A seek to a bucket loads
-// a block from every level of the database. In a state larger than memory, that is a wait for the disk. So each bucket is read only
-// once, and the waits overlap.
+// This file prefetches the rows that a map update needs: every bucket that contains a changed subject. Seeking to a bucket loads
+// a block from each Pebble level, which means waiting for the disk if the state is larger than memory. Each bucket is therefore
+// read only once, and buckets are read in parallel.
 
 // prefetch divides the buckets among up to maxReaders goroutines, and gives each at least minBucketsPerReader.
 const (
@@ -20,7 +20,7 @@ const (
 	minBucketsPerReader = 32
 )
 
-// keyRange includes both its ends.
+// keyRange is an inclusive range of map keys.
 type keyRange struct{ first, last merkle.Key }
 
 type keyedRow struct {
@@ -34,7 +34,7 @@ type prefetched struct {
 	next int
 }
 
-// prefetch reads the buckets of m that these leaves change. The leaves are sorted by subject.
+// prefetch reads the buckets of m that the leaves in bySubject change. The leaves must be sorted by subject.
 func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetched, error) {
 	buckets := make([]keyRange, len(bySubject))
 	for i, leaf := range bySubject {
@@ -66,7 +66,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 		return nil, err
 	}
 
-	const usualBucket = 12 // rows
+	const usualBucket = 12 // rows per bucket
 	found := make([]keyedRow, 0, usualBucket*len(ranges))
 	for _, keys := range ranges {
 		key, row, err := rows.Seek(keys.first)
@@ -75,7 +75,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 			key, row, err = rows.Next()
 		}
 		if err != nil {
-			_ = rows.close() // it would repeat the error
+			_ = rows.close() // close would return the same error
 			return nil, err
 		}
 	}
@@ -91,13 +91,11 @@ func (p *prefetched) row(subject merkle.Key) merkle.Row {
 	return p.rows[i].row
 }
 
-// Seek implements merkle.Rows.
 func (p *prefetched) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 	p.next, _ = p.search(k)
 	return p.Next()
 }
 
-// Next implements merkle.Rows.
 func (p *prefetched) Next() (merkle.Key, merkle.Row, error) {
 	if p.next == len(p.rows) {
 		return merkle.Key{}, nil, nil

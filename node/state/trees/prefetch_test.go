@@ -19,7 +19,7 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Change stored subjects, which come from the seed that newFilledDB uses, and add as many new ones.
+	// Change some stored subjects, regenerated from the seed that newFilledDB uses, and add as many new subjects.
 	var leaves []merkle.Leaf
 	for _, seed := range [][32]byte{{}, {1}} {
 		random := rand.NewChaCha8(seed)

@@ -13,12 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file builds proofs from the Merkle map. The map has one value for each subject, such as a record or a strand (a
-// part of a passport's data). That value is the subject's opening: the number of its leaves in the Merkle log, and a
-// hash chain over them. The leaves of a strand are its provider's statements that it accepts or withdraws the strand.
+// This file builds proofs from the Merkle map, which holds each subject's opening: its number of log leaves and a hash chain over
+// them. A strand's leaves are its provider's acceptances and withdrawals.
 
-// Prove returns the opening of a subject in m, and the proof of it. m must be the newest map in r, or the map from
-// [Trees.KeptMap].
+// Prove returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the result of
+// [Trees.PublishedMap].
 func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -33,8 +32,8 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	return opening, proof, err
 }
 
-// KeptMap rolls the map back to the log size t.Kept, which is the size that was last signed and published. since must
-// be all leaves of the log from that size on.
+// PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. since must hold all leaves
+// of the log from that size on.
 func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -54,18 +53,18 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 	return t.Map.Update(t.Kept, changes, rows, nil)
 }
 
-// linkSize is the size of a link. A link is a row with the hash chain of a strand before one of its leaves, followed by
-// that leaf.
+// linkSize is the size of a link: a row that holds one leaf of a strand, preceded by the strand's hash chain before that leaf.
 //
-// A proof of the strand's last statement needs the chain before it. Without links, each proof would have to read all
-// earlier statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
+// A proof of the strand's last statement needs the chain before it. Without links, each proof would have to read all earlier
+// statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 
 func linkKey(subject merkle.Key, before uint64) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte{local, spaceLink}, subject[:]...), before)
 }
 
-// saveLink stores the link of a leaf, if it needs one. before is the opening of its subject without the leaf.
+// saveLink stores the link for leaf l, if l is an acceptance or withdrawal and not its strand's first leaf. before is the
+// strand's opening before l.
 func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	if before.Count == 0 || l.Type() != merkle.TypeAccepted && l.Type() != merkle.TypeWithdrawn {
 		return nil
@@ -73,7 +72,7 @@ func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	return b.Set(linkKey(l.Subject(), before.Count), append(before.Chain[:], l.Bytes()...), nil)
 }
 
-// Chain returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
+// StrandChain returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
 func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
 	if count == 0 {
 		return chain, nil
@@ -86,7 +85,7 @@ func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash,
 	return chain, closer.Close()
 }
 
-// checkLinks checks that each link leads to the next one of its strand, and the last one to the map.
+// checkLinks verifies every stored link with checkLink.
 func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 	it, err := r.NewIter(bounds(spaceLink))
 	if err != nil {

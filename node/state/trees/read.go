@@ -18,8 +18,8 @@ func tileKey(level int, index int64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{local, spaceTile, byte(level)}, uint64(index))
 }
 
-// Tile implements merkle.Tiles. A tile is stored in pieces, one for each time that it grew. Tile joins them, and
-// returns all hashes that the tile has so far.
+// Tile implements merkle.Tiles. A tile is stored as one row for each time that it grew. Tile concatenates those rows, and returns
+// all hashes that the tile has so far.
 func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	from := tileKey(t.Level, t.Index)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: tileKey(t.Level, t.Index+1)})
@@ -29,7 +29,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 
 	var hashes []byte
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
-		// The last byte of the key is the number of the piece's first hash. The pieces must join without a gap.
+		// The key's last byte is the offset of the row's first hash in the tile. The rows must be contiguous.
 		if at := int(it.Key()[len(from)]); at*len(merkle.Hash{}) != len(hashes) {
 			err = fmt.Errorf("a stored block of log hashes (tile) has the wrong length: %d bytes before hash %d", len(hashes), at)
 		}
@@ -52,12 +52,10 @@ func openRows(r pebble.Reader) (rows, error) {
 
 func (r rows) close() error { return r.it.Close() }
 
-// Seek implements merkle.Rows.
 func (r rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 	return r.row(r.it.SeekGE(append([]byte{local, spaceRow}, k[:]...)))
 }
 
-// Next implements merkle.Rows.
 func (r rows) Next() (merkle.Key, merkle.Row, error) { return r.row(r.it.Next()) }
 
 // row returns the row at the iterator's position. ok is the result of the last seek or step.

@@ -11,27 +11,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file loads and extends two Merkle trees. The log has one leaf for each entry of the journal, the registry's
-// change feed. The map has one value for each subject, such as a record. That value is the subject's opening: the
-// number of its leaves and a hash chain over them. A seal is a leaf that records the root of the map.
-
-// Trees are the log and the map at one log size. A value is immutable, and so safe for concurrent use. The zero value
-// is the trees of an empty journal.
+// Trees holds the Merkle log and map at one log size. It is immutable, and so safe for concurrent use. The zero value represents
+// an empty log.
 type Trees struct {
 	Log merkle.Log
-	Map merkle.Map // at the size of the log
+	Map merkle.Map // the map over all leaves of Log
 
-	// Kept is the log size of the published checkpoint (the log's last signed root), or 0 if there is none. Proofs are
-	// built against the map of that size, so the map's rows keep their openings of that size beside the newest.
+	// PublishedSize is the log size of the last published checkpoint, or 0 if there is none. Proofs are built against the map of
+	// that size, so each map row keeps its opening at that size as well as the newest one.
 	Kept int64
 }
 
-// local is the first byte of all keys here: the key space of the state's node-local rows. The second byte is a capital
-// letter, which no other local row uses. Releases that predate the log also leave local rows out of the state hash, so
-// they can still run on a state that has these rows.
+// local is the first byte of every key in this package: the prefix of the state's node-local rows. The second byte is a capital
+// letter, which no other local row uses. Releases that predate the log also exclude local rows from the state hash, so they can
+// still run on a state that has these rows.
 const local = 'l'
 
-// The second bytes of keys.
+// The second byte of a key identifies the kind of row.
 const (
 	spaceHead   = 'H' // the size and the roots
 	spaceTile   = 'L' // blocks of the log's hashes
@@ -90,8 +86,8 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns t extended by the next leaves of the journal, and adds the changed rows to b. r must contain the rows
-// of t, so commit each call's batch before the next call. Seals among the leaves go only into the log.
+// Append returns t extended by leaves, and adds the changed rows to b. r must contain the rows of t, so commit each call's batch
+// before the next call. Seals among the leaves extend the log, but do not change the map.
 func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -100,16 +96,16 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 	return next, next.save(b)
 }
 
-// Seal is like Append, and also appends a seal of all leaves before it, which it returns. The seal records epoch, the
-// number that changes with each restore from a backup, and time, in Unix milliseconds.
-func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoch uint64, time int64) (Trees, merkle.Leaf, error) {
-	size := t.Log.Size() + int64(len(leaves)) + 1 // with the seal, which does not change the map
+// Seal is like Append, and then appends and returns a seal that covers all earlier leaves. The seal records the timeline number,
+// which changes with each restore, and time, in Unix milliseconds.
+func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timeline uint64, time int64) (Trees, merkle.Leaf, error) {
+	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}
 
-	seal, err := merkle.NewSeal(next.Map.Root(), epoch, time)
+	seal, err := merkle.NewSeal(next.Map.Root(), timeline, time)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}
@@ -207,7 +203,7 @@ func (t Trees) save(b *pebble.Batch) error {
 	return b.Set(keyHead, head, nil)
 }
 
-// bounds returns the options to iterate over all keys of a space.
+// bounds returns iterator options that cover all rows of one kind, such as spaceRow.
 func bounds(space byte) *pebble.IterOptions {
 	return &pebble.IterOptions{LowerBound: []byte{local, space}, UpperBound: []byte{local, space + 1}}
 }
