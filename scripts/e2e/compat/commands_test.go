@@ -13,7 +13,7 @@ import (
 
 var (
 	commandLine = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) `)
-	namesLine   = regexp.MustCompile(`(?m)^  (?:also: )?([a-z-]+(?:, [a-z-]+)*)$`) // commands that the root only names
+	namesLine   = regexp.MustCompile(`(?m)^  (?:also: )?([a-z-]+(?:, [a-z-]+)*)$`) // commands listed without a description
 	flagLine    = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z0-9-]+)( \S+)?  `)
 	variable    = regexp.MustCompile(`DCANN_[A-Z_]+`)
 )
@@ -29,7 +29,7 @@ func commands(t *testing.T, v version) surface {
 func (s surface) addCommand(t *testing.T, program, name string) {
 	command := item{owner: name, what: "command"}
 	if s[command] {
-		return // the root lists it for several audiences
+		return // the root help lists some commands in several groups
 	}
 	s[command] = true
 
@@ -43,7 +43,8 @@ func (s surface) addCommand(t *testing.T, program, name string) {
 	}
 }
 
-// addFlags adds the flags in a command's help. A global flag counts once, for the root: every command accepts it.
+// addFlags adds the flags in a command's help. A global flag is recorded only for the root command, since every command accepts
+// it.
 func (s surface) addFlags(command item, help string) {
 	for _, m := range flagLine.FindAllStringSubmatch(help, -1) {
 		what := "flag"

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 // A version is one side of the comparison.
 type version struct {
 	name    string
-	tree    string // the directory with its source
-	program string // its dcann
+	tree    string // source directory
+	program string // path of its dcann binary
 }
 
 // TestRemovalsHaveUpgradeSteps fails if the previous release offers something that this tree lacks, unless an upgrade step
@@ -48,7 +48,7 @@ func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	}
 }
 
-// comparing returns the comparison of what read finds in each version.
+// comparing returns a function that extracts the surface of both versions with read, and returns the removed items.
 func comparing(read func(*testing.T, version) surface) func(t *testing.T, before, after version) []item {
 	return func(t *testing.T, before, after version) []item {
 		promised := read(t, before)
@@ -82,8 +82,8 @@ func (v version) read(t *testing.T, name string) string {
 	return string(text)
 }
 
-// productFiles returns the paths of the version's files that end with suffix, without tests and tools. Searching for files lets
-// them move between releases.
+// productFiles returns the paths of the version's files that end with suffix, excluding tests and tools. It searches the tree
+// because files may move between releases.
 func (v version) productFiles(t *testing.T, suffix string) []string {
 	t.Helper()
 	var names []string

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// listExports prints the exports of a module, and the methods of its classes with those that they inherit.
+// listExports is a script that prints a module's exports and the methods of its classes, including inherited ones.
 const listExports = `
 for (const [name, value] of Object.entries(await import(process.argv[1]))) {
   console.log(name);

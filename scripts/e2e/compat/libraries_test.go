@@ -11,7 +11,7 @@ import (
 
 var firstColumn = regexp.MustCompile(`(?m)^\|([^|]*)\|`)
 
-// supportedLibraries returns the Go packages, npm entry points and Python packages that a version's manual promises.
+// supportedLibraries returns the Go packages, npm entry points and Python packages that a version's manual lists as supported.
 func supportedLibraries(t *testing.T, v version) []string {
 	var names []string
 	table := section(v.read(t, "docs/upgrading.md"), "## Supported libraries")

@@ -8,13 +8,14 @@ import (
 )
 
 var (
-	metricName  = regexp.MustCompile(`"(dcann_[a-z0-9_]*[a-z0-9])"`) // not a prefix, to which the code adds a name
+	metricName  = regexp.MustCompile(`"(dcann_[a-z0-9_]*[a-z0-9])"`) // skips name prefixes, which end in "_"
 	metricType  = regexp.MustCompile(`(?m)^# TYPE (dcann_\S+) (\S+)$`)
 	metricValue = regexp.MustCompile(`(?m)^(dcann_\w+)\{(.*)\} `)
 	metricLabel = regexp.MustCompile(`(\w+)="`)
 )
 
-// metricNames returns the metrics in a version's source. That includes those which a server shows only after a rare event.
+// metricNames returns the metric names in a version's source code, which include metrics that a server exposes only after a rare
+// event.
 func metricNames(t *testing.T, v version) surface {
 	found := surface{}
 	for _, file := range v.productFiles(t, ".go") {

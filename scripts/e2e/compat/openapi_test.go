@@ -68,7 +68,7 @@ func (s surface) addBody(doc openAPI, route item, message string, body any) {
 	}
 }
 
-// addSchema adds the members that a schema allows in outer. within has the references that led here, to end cycles.
+// addSchema adds a schema's properties as members of outer. within holds the $refs followed so far, to break cycles.
 func (s surface) addSchema(doc openAPI, outer item, value any, within []string) {
 	schema, _ := value.(object)
 	if schema == nil {

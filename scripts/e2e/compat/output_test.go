@@ -33,7 +33,7 @@ func (s surface) addValue(i item, value any) {
 	case object:
 		i.what += " object"
 		for name, inner := range value {
-			if strings.HasPrefix(name, "did:") { // each run has other identifiers
+			if strings.HasPrefix(name, "did:") { // DIDs differ between runs
 				name = "{did}"
 			}
 			s.addValue(i.member(name, "JSON"), inner)

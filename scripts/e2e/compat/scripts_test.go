@@ -23,24 +23,24 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// stepTimeout is how long one step may take, with all its tries.
+// stepTimeout is how long one step may take, including retries.
 const stepTimeout = 2 * time.Minute
 
-// removedFromOutput compares the JSON members and metrics that the scripts in testdata show. Each version runs its own scripts,
-// so a script follows today's command lines. Every step must succeed. A script has one step a line:
+// removedFromOutput compares the JSON members and metrics that the scripts in testdata output. Each version runs the scripts from
+// its own tree, so a script only has to work with its own version's command lines. Every step must succeed. A script has one step
+// per line:
 //
-//	dcann ARGUMENTS             run a command with -o json
-//	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
-//	sh COMMAND                  run a line of shell, whose output counts for nothing
-//	start ARGUMENTS             start dcann, and let it run to the end of the script
-//	files ADDRESS               serve the directory as a web site, to the end of the script
-//	GET URL [WORD...]           expect status 200, and these words in the answer
-//	POST URL TYPE BODY          expect status 200
-//	eventually STEP             repeat a step until it succeeds
-//	NAME=MEMBER STEP            keep a member of the step's output as $NAME
+//	dcann ARGUMENTS           run a command with -o json
+//	login ACCOUNT ARGUMENTS   the same, and log in at the URL that it prints
+//	sh COMMAND                run a shell command, and ignore its output
+//	start ARGUMENTS           start dcann, and leave it running until the script ends
+//	files ADDRESS             serve the directory over HTTP until the script ends
+//	GET URL [WORD...]         expect status 200, and these words in the response
+//	POST URL TYPE BODY        expect status 200
+//	eventually STEP           retry a step until it succeeds
+//	NAME=MEMBER STEP          save a member of the step's output as $NAME
 //
-// $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at
-// $ADDR_REGISTRY.
+// For any x, $ADDR_x is a free local address, and $PORT_x is its port. Commands use the registry at $ADDR_REGISTRY.
 func removedFromOutput(t *testing.T, before, after version) []item {
 	var was, is surface
 	var running sync.WaitGroup // the scripts mostly wait for proofs
@@ -48,13 +48,13 @@ func removedFromOutput(t *testing.T, before, after version) []item {
 	running.Go(func() { is = runScripts(t, after) })
 	running.Wait()
 
-	if t.Failed() { // a script that ended early has not shown everything
+	if t.Failed() { // a failed script's output is incomplete
 		t.FailNow()
 	}
 	return removed(was, is)
 }
 
-// runScripts runs all scripts of a version side by side, and returns what they showed.
+// runScripts runs all scripts of a version concurrently, and returns the items found in their output.
 func runScripts(t *testing.T, v version) surface {
 	scripts, _ := fs.Glob(os.DirFS(v.tree), "*/e2e/compat/testdata/*.txt")
 	if len(scripts) == 0 {
@@ -81,7 +81,7 @@ func runScripts(t *testing.T, v version) surface {
 	return all
 }
 
-// scriptRunner follows one script with one program.
+// scriptRunner runs one script against one dcann binary.
 type scriptRunner struct {
 	t            *testing.T
 	program, dir string
@@ -178,7 +178,7 @@ func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error)
 	return nil, fmt.Errorf("%q is no step", verb)
 }
 
-// variable returns the value of $name. The first use of an address picks it.
+// variable returns the value of $name. An address is allocated on first use.
 func (u *scriptRunner) variable(name string) string {
 	if of, ok := strings.CutPrefix(name, "PORT_"); ok {
 		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
@@ -192,7 +192,7 @@ func (u *scriptRunner) variable(name string) string {
 	return u.variables[name]
 }
 
-// command returns a command that sees nothing of the caller's wallet and settings.
+// command returns a command that is isolated from the user's own wallet and settings.
 func (u *scriptRunner) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = u.dir
@@ -204,8 +204,8 @@ func (u *scriptRunner) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// request sends a request and returns the body of a good answer. args are the URL and, for POST, the type and the
-// body.
+// request sends a request and returns the response body, or an error unless the status is 200. args are the URL and, for POST,
+// the content type and the body.
 func request(ctx context.Context, method string, args []string) (string, error) {
 	args = append(args, "", "")
 	r, err := http.NewRequestWithContext(ctx, method, args[0], strings.NewReader(args[2]))

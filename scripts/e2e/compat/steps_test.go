@@ -10,7 +10,7 @@ import (
 
 const module = "github.com/dcann/dcann"
 
-// A step is an entry of the changelog's list "Upgrade steps", reduced to what it has in backquotes.
+// A step is an entry of the changelog's "Upgrade steps" list, reduced to its backquoted text.
 type step struct {
 	spans []string // each text in backquotes
 	terms []string // the spans, and the commands, flags and names within them
@@ -47,7 +47,7 @@ func upgradeSteps(changelog string) []step {
 }
 
 func (s *step) add(span string) {
-	span = strings.Join(strings.Fields(span), " ") // it may continue on the next line
+	span = strings.Join(strings.Fields(span), " ") // a span may wrap onto the next line
 	span = strings.TrimPrefix(span, module+"/")
 	span = strings.TrimPrefix(span, "dcann ")
 	s.spans = append(s.spans, span)
@@ -55,7 +55,7 @@ func (s *step) add(span string) {
 	route, _, _ := strings.Cut(span, "?")
 	s.terms = append(s.terms, span, route)
 
-	// The words of a command count only together: "gate restore" does not name the command "gate".
+	// The words of a command match only as a whole: "gate restore" does not name the command "gate".
 	words := strings.Split(span, " ")
 	length := slices.IndexFunc(words, func(word string) bool { return !subcommand.MatchString(word) })
 	if length < 0 {
@@ -67,8 +67,8 @@ func (s *step) add(span string) {
 	s.terms = append(s.terms, term.FindAllString(strings.Join(words[length:], " "), -1)...)
 }
 
-// names reports whether the step names i. A command, route, metric or library must be a span of its own. A flag or a member needs
-// its name, and also its owner or its parent.
+// names reports whether the step mentions i. A command, route, metric or library must be a whole backquoted span. For a flag or a
+// member, the step must contain its name, and also its owner or its parent.
 func (s step) names(i item) bool {
 	if i.name == "" {
 		return containsAny(s.spans, ownerSpellings(i.owner))
@@ -103,7 +103,7 @@ func containsAny(texts, wanted []string) bool {
 	return slices.ContainsFunc(wanted, func(text string) bool { return slices.Contains(texts, text) })
 }
 
-// spelling returns one way in which a step can name i.
+// spelling returns a text that an upgrade step can use to name i.
 func spelling(i item) string {
 	switch {
 	case i.name == "":

@@ -9,7 +9,7 @@ import (
 // An item is something that a user's program may rely on.
 type item struct {
 	owner  string // a command, route, metric, variable or library: "dcann gate restore", "GET /v1/events", "registry/wire"
-	parent string // the members that lead to name, with dots between them: "Strand", "record.strands"
+	parent string // the dotted path of the enclosing members: "Strand", "record.strands"
 	name   string // a flag, member or exported name. It is empty for the owner itself
 	what   string // its kind or type, so that a change of type counts as a removal
 }
@@ -38,8 +38,8 @@ func (i item) contains(inner item) bool {
 // A surface is the set of items that one release offers.
 type surface map[item]bool
 
-// removed returns the items of before that after lacks, in order. It leaves out the members of an item that is wholly gone,
-// so one upgrade step covers a command with its flags.
+// removed returns the sorted items that before has and after lacks. It omits the members of an item that is itself gone, so that
+// one upgrade step covers a command and its flags.
 func removed(before, after surface) []item {
 	remaining := surface{}
 	for i := range after {

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The MinIO that engine/start.sh starts in the sandbox.
+// These describe the MinIO server that engine/start.sh starts in the sandbox.
 const (
 	bucketHost   = "10.74.0.1:9000"
 	bucketUser   = "operator"
@@ -31,7 +31,7 @@ func (o *operator) bucket() *minio.Client {
 	return client
 }
 
-// nameBucket fills in each backups.env, as the page asks of its reader.
+// nameBucket replaces the bucket placeholders in each backups.env, as the guide instructs.
 func (o *operator) nameBucket() {
 	o.t.Helper()
 	const edits = "s/YOUR-BUCKET/%s/; s,https://s3.example,http://%s,; s/YOUR-ACCESS-KEY/%s/; s/YOUR-SECRET-KEY/%s/"
@@ -45,7 +45,7 @@ func (o *operator) createBucket() {
 	}
 }
 
-// decryptObjects returns the plain content of the objects whose names begin with prefix, one after the other.
+// decryptObjects returns the concatenated plaintext of the objects whose names begin with prefix.
 func (o *operator) decryptObjects(client *minio.Client, key []age.Identity, prefix string) (string, error) {
 	var all strings.Builder
 	ctx := o.t.Context()
@@ -53,7 +53,7 @@ func (o *operator) decryptObjects(client *minio.Client, key []age.Identity, pref
 		if listed.Err != nil {
 			return "", listed.Err
 		}
-		if listed.Size == 0 { // it only marks another object
+		if listed.Size == 0 { // an empty marker file
 			continue
 		}
 
@@ -90,7 +90,7 @@ func (o *operator) wantBucketEncrypted() {
 	}
 }
 
-// awaitInBucket waits until an object whose name begins with prefix has the text.
+// awaitInBucket waits until the decrypted objects whose names begin with prefix contain text.
 func (o *operator) awaitInBucket(prefix, text string) {
 	o.t.Helper()
 	client := o.bucket()

@@ -4,24 +4,25 @@ package containers
 
 import "testing"
 
-// engine has what the tests need of a container engine beyond the page. Most fields are shell commands.
+// engine holds the engine-specific commands that the tests need in addition to those in the guide. Most fields are shell
+// commands.
 type engine struct {
-	name          string // as in the first line of the page's blocks
-	script        string // in the directory engine
-	userNamespace bool   // only there does the kubelet run without cgroups
+	name          string // the label in the first line of the guide's code blocks
+	script        string // file name in the engine directory
+	userNamespace bool   // the kubelet runs without cgroups only in a user namespace
 
-	nodeCommand string // runs dcann beside the node that %s names
-	gateCommand string // runs dcann beside the gate
+	nodeCommand string // runs dcann in the backup container of node %s
+	gateCommand string // runs dcann in the gate's backup container
 
 	registryURLs  string // prints where clients reach the registry
 	resolverURL   string
 	innerRegistry string // the registry's URL for other containers
 
-	deleteVolumes string // loses the data of all nodes
-	killTwoNodes  string // loses node-0 and node-1
+	deleteVolumes string // deletes the data of all nodes
+	killTwoNodes  string // takes node-0 and node-1 out permanently
 	stopVoter     string // keeps node-2 down
-	startVoter    string // undoes that
-	deleteGate    string // loses a gate with its journal
+	startVoter    string // undoes stopVoter
+	deleteGate    string // destroys the gate and its revocation journal
 	images        string // prints the images that the nodes run
 	startTime     string // prints when node-0 and node-1 were last started
 	diagnose      string // describes the containers after a failure
@@ -68,7 +69,7 @@ var kubernetes = engine{
 func TestCompose(t *testing.T)    { testPage(t, compose) }
 func TestKubernetes(t *testing.T) { testPage(t, kubernetes) }
 
-// job is a subtest that works on what the one before has left.
+// job is a subtest that continues from the state that the previous job left.
 type job struct {
 	name      string
 	run       func(*operator)

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// This file has the jobs that found a registry, back it up, and bring it back after a loss.
+// This file has the jobs that bootstrap a registry, back it up, and restore it after a loss.
 
-// enterDeployment makes each new shell begin in the deployment's directory, with the page's function "on".
+// enterDeployment makes each new shell start in the deployment directory, and define the guide's shell function "on".
 func (o *operator) enterDeployment() {
 	o.prelude = "cd ~/dcann-deploy\n" + o.commandsOf("Run a command on a node")
 }
@@ -34,8 +34,8 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes waits until all members vote. cluster found returns when its own node is ready. A founder that was still
-// waiting at the first election joins without a vote, and cluster status --check counts it as healthy meanwhile.
+// awaitFoundersVotes waits until all members are voters. "cluster found" returns as soon as its own node is ready. A node that
+// was still waiting at the first election joins as a non-voter, and "cluster status --check" reports it as healthy meanwhile.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")
@@ -45,10 +45,10 @@ func (o *operator) awaitFoundersVotes() {
 func backUpAndRehearse(o *operator) {
 	o.wantOutput("the list of backups", o.follow("Backups"), "s3://"+bucketName+"/country/")
 
-	rehearsal := o.follow("Rehearse")
-	o.wantOutput("the rehearsal", rehearsal, fmt.Sprintf("passports: %d;", len(o.passports)))
-	if strings.Contains(rehearsal, "key not checked") {
-		o.t.Errorf("the rehearsal printed the following, want it to check the key:\n%s", rehearsal)
+	output := o.follow("Rehearse")
+	o.wantOutput("the rehearsal", output, fmt.Sprintf("passports: %d;", len(o.passports)))
+	if strings.Contains(output, "key not checked") {
+		o.t.Errorf("the rehearsal printed the following, want it to check the key:\n%s", output)
 	}
 
 	o.wantBucketEncrypted()
@@ -73,7 +73,7 @@ func takeDown(o *operator) {
 	o.wantProof()
 }
 
-// awaitChangeFile waits until a change file has the last write. The name of such a file ends in its last index and term.
+// awaitChangeFile waits until a change file contains the last write. A change file's name ends in its last index and term.
 func (o *operator) awaitChangeFile() {
 	o.t.Helper()
 	commit := o.shell(o.on("node-0", "cluster status -o json | jq .commit"))
@@ -124,7 +124,8 @@ func loseMajority(o *operator) {
 	o.wantProof()
 }
 
-// wantNodesWaiting checks that each node has found the others empty, names both ways to go on, and serves no signed checkpoint.
+// wantNodesWaiting checks that each node waits for an operator, because its peers are empty too. It must suggest both "dcann
+// cluster found" and "dcann restore", and serve no signed checkpoint.
 func (o *operator) wantNodesWaiting() {
 	o.t.Helper()
 	for _, node := range []string{"node-0", "node-1", "node-2"} {

@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// operator types the page's commands on one engine, and remembers what the registry has acknowledged.
+// operator runs the guide's commands on one engine, and records the passports that the registry has acknowledged.
 type operator struct {
-	t      *testing.T // of the present job
+	t      *testing.T // the current job's subtest
 	engine engine
 
 	sections map[string]string // the commands for this engine, by their heading
 	typed    map[string]bool   // the headings of the sections that have run
-	prelude  string            // begins each new shell
+	prelude  string            // shell code that runs at the start of each new shell
 
 	passports []registry.ID
 }
@@ -45,19 +45,19 @@ func parsePage(text string, e engine) map[string]string {
 			commands := block[1]
 			label := engineLabel.FindStringSubmatch(commands)
 			if label == nil || label[1] == e.name {
-				sections[title] += commands + "test $? = 0\n" // set -e overlooks a failure before &&
+				sections[title] += commands + "test $? = 0\n" // set -e ignores a failure before &&
 			}
 		}
 	}
 	return sections
 }
 
-// on returns the shell command that runs dcann beside a node.
+// on returns the shell command that runs dcann in a node's backup container.
 func (o *operator) on(node, arguments string) string {
 	return fmt.Sprintf(o.engine.nodeCommand, node) + arguments
 }
 
-// commandsOf returns the commands under a heading, and counts them as typed.
+// commandsOf returns the commands under a heading, and records the heading in o.typed.
 func (o *operator) commandsOf(title string) string {
 	o.t.Helper()
 	commands, found := o.sections[title]
@@ -69,13 +69,13 @@ func (o *operator) commandsOf(title string) string {
 	return commands
 }
 
-// follow types the commands under a heading, and returns their standard output.
+// follow runs the commands under a heading, and returns their standard output.
 func (o *operator) follow(title string) string {
 	o.t.Helper()
 	return o.shell(o.commandsOf(title))
 }
 
-// edited returns the commands under a heading with a change such as the page's text describes.
+// edited returns the commands under a heading with old replaced, for a variant that the guide describes only in prose.
 func (o *operator) edited(title, old, replacement string) string {
 	o.t.Helper()
 	commands := o.commandsOf(title)
@@ -85,7 +85,7 @@ func (o *operator) edited(title, old, replacement string) string {
 	return strings.ReplaceAll(commands, old, replacement)
 }
 
-// wantRefusal checks that commands fail, and give the reason.
+// wantRefusal checks that the commands fail, and that their output contains reason.
 func (o *operator) wantRefusal(commands, reason string) {
 	o.t.Helper()
 	result, err := o.try(commands)
@@ -95,7 +95,7 @@ func (o *operator) wantRefusal(commands, reason string) {
 	o.wantOutput(commands, result.Stdout+result.Stderr, reason)
 }
 
-// shell runs commands in a new shell, and returns their standard output. The test fails if one of them does.
+// shell runs commands in a new shell, and returns their standard output. It fails the test if any command fails.
 func (o *operator) shell(commands string) string {
 	o.t.Helper()
 	result, err := o.try(commands)
@@ -112,7 +112,7 @@ func (o *operator) try(commands string) (proc.Result, error) {
 	return proc.Exec(ctx, exec.Command("bash", "-euo", "pipefail", "-c", o.prelude+commands))
 }
 
-// wantOutput fails unless the output of what has the text want.
+// wantOutput fails the test unless output contains want. what names the source of the output in the error message.
 func (o *operator) wantOutput(what, output, want string) {
 	o.t.Helper()
 	if !strings.Contains(output, want) {

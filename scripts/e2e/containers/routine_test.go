@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the jobs that change a running registry. None of them may fail a request.
+// This file has the jobs that reconfigure a running registry. No client request may fail while they run.
 
 func scale(o *operator) {
 	defer o.startTraffic()()
@@ -64,7 +64,7 @@ func upgradeWhileVoterIsDown(o *operator) {
 	started := o.shell(o.engine.startTime)
 	o.shell(o.engine.stopVoter)
 
-	// An operator's shell goes on after an error.
+	// An interactive shell continues after an error, so turn off set -e.
 	o.wantRefusal("set +e\n"+o.edited("Upgrade", "--retry 1m", "--retry 10s"), "do not stop node-0 now")
 	o.wantNoRestartSince(started)
 

@@ -1,6 +1,7 @@
 //go:build e2e && linux
 
-// Package containers types the commands of docs/guides/containers.md on real container engines, with the image of the last commit.
+// Package containers runs the commands of docs/guides/containers.md on real container engines, with an image built from the last
+// commit.
 package containers
 
 import (
@@ -65,7 +66,7 @@ func rerunInSandbox(t *testing.T, e engine) {
 	cmd := exec.Command("unshare", "--net", "--mount", "--uts", "--ipc", "--pid", "--kill-child",
 		"scripts/e2e/containers/engine/start.sh", e.script, t.TempDir(), release)
 	cmd.Args = append(cmd.Args, inner...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH")} // no proxy, and no address of another engine
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH")} // drops proxy settings and the addresses of the host's engines
 	cmd.Stdout = t.Output()
 	cmd.Stderr = cmd.Stdout
 	if e.userNamespace {

@@ -4,9 +4,9 @@ package containers
 
 import "fmt"
 
-// This file has the jobs of the servers beside the registry.
+// This file has the jobs for the other servers: resolver, gate, wallet and connector.
 
-// registerOrganisations does the numbered steps under "The other servers". It needs the variable inner_registry.
+// registerOrganisations is a script for the numbered steps under "The other servers". It needs the shell variable inner_registry.
 const registerOrganisations = `
 dcann key new --out ~/rotation.pem
 provider=$(dcann org create --rotation ~/rotation.pem --sign-key gate/sign.pem --name Vault --role provider \
@@ -38,14 +38,15 @@ func startOtherServers(o *operator) {
 	answer := o.shell(fmt.Sprintf("dcann resolve --retry 2m --registry $(%s) %s", o.engine.resolverURL, passport))
 	o.wantOutput("the resolver", answer, passport)
 
-	// Each server gets its first backup by the schedule.
+	// Wait for each server's first scheduled backup.
 	o.shell("until " + o.engine.gateCommand + "backup list | grep ^backup; do sleep 2; done")
 	if o.engine == compose {
 		o.shell("until docker compose exec -T connector-backup dcann backup list | grep ^backup; do sleep 2; done")
 	}
 }
 
-// restoreGate blocks a customer after the last backup, and then loses both data and journal. Only the journal's copy has the block.
+// restoreGate blocks a customer after the last backup, and then destroys the gate's data and revocation journal. Only the
+// journal's copy in the bucket records the block.
 func restoreGate(o *operator) {
 	onGate := o.engine.gateCommand
 	customer := string(o.passports[0])

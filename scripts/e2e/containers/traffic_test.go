@@ -17,7 +17,7 @@ import (
 
 // This file has the registry's clients.
 
-// trafficRetry covers an election, but not the 30 s for which DNS can give an old address.
+// trafficRetry is long enough for an election, but shorter than the 30 s for which DNS may return a stale address.
 const trafficRetry = 10 * time.Second
 
 func (o *operator) newClient(options client.Options) *client.Client {
@@ -81,7 +81,7 @@ func (o *operator) wantProof() {
 		o.t.TempDir(), o.engine.registryURLs, last))
 }
 
-// startTraffic writes and looks up until stop is called. A request that fails in spite of its retries fails the test.
+// startTraffic sends writes and lookups until stop is called. A request that fails despite its retries fails the test.
 func (o *operator) startTraffic() (stop func()) {
 	writer := o.newClient(client.Options{Retry: trafficRetry})
 	reader := o.newClient(client.Options{Retry: trafficRetry})

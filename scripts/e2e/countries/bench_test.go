@@ -70,15 +70,15 @@ func bench(n *network, passports int, round time.Duration) {
 
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
 		n.batch(n.resolver, some)
-		n.batch(n.resolver, some) // the second time, it is also kept rendered
+		n.batch(n.resolver, some) // the second request also caches the rendered response
 	}
 	if peak, err := n.resolver.PeakMemory(); err == nil {
 		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak", peak>>20)
 	}
 }
 
-// tenCountries starts ten countries of one node each, with so many passports in all, and a resolver. The zone demands
-// no witness. The time limits are long, so that a slow disk does not end the run.
+// tenCountries starts ten single-node countries and a resolver, and creates the given total of passports. The root zone requires
+// no witnesses. The timeouts are long, so that a slow disk does not fail the run.
 func (n *network) tenCountries(passports int) []registry.ID {
 	for range 10 {
 		n.addCountry(1)
@@ -90,7 +90,8 @@ func (n *network) tenCountries(passports int) []registry.ID {
 // singles is how many passports are resolved cold, one by one.
 const singles = 300
 
-// fill makes passports; number i is in country i mod 10. The strands of the first batch are accepted.
+// fill creates count passports, with passport i in country i mod 10. Providers accept the strands of only the first
+// singles+wire.MaxResolve passports.
 func (n *network) fill(count int) []registry.ID {
 	ids := make([]registry.ID, count)
 	n.Parallel(10, func(k int) {
@@ -107,7 +108,7 @@ func (n *network) fill(count int) []registry.ID {
 					return
 				}
 			}
-		}, func(wire.BatchLine) error { return nil })) // a refusal shows when it is resolved
+		}, func(wire.BatchLine) error { return nil })) // a rejected create fails the later lookup
 
 		for some := range slices.Chunk(first, 16) {
 			n.Parallel(len(some), func(i int) { n.accept(some[i], c) })
@@ -120,7 +121,7 @@ func (n *network) fill(count int) []registry.ID {
 	return ids
 }
 
-// timed resolves one DID, which may have a query, and returns the milliseconds.
+// timed resolves one DID, which may have a query string, and returns the latency in milliseconds.
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
 	_, err := probe.Body(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
@@ -140,7 +141,7 @@ func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	return time.Since(began).Round(time.Millisecond)
 }
 
-// rate returns resolves a second. It uses wrk, which leaves most of the processors to the server.
+// rate measures lookups per second. It uses wrk, which leaves most of the CPU time to the server.
 func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 {
 	list := rogue.Must(wire.Encode(ids))
 	n.Must(os.WriteFile(n.Path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
@@ -156,8 +157,8 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 	return rogue.Must(strconv.ParseFloat(found[1], 64))
 }
 
-// besideCountry measures the first country while the last has got a signal, and is asked for 50 unknown
-// passports a second. It returns the warm rate, and the median time of a resolve that passes the cache.
+// besideCountry sends signal to the last country's node, and looks up 50 unknown passports of that country per second. Meanwhile
+// it measures lookups of hot, and returns their warm-cache rate and their median uncached latency.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].Signal(signal)

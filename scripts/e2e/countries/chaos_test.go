@@ -18,33 +18,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// attack is one chaos run. The first country rotates the key of its log, the second is restored, the third lies,
-// and the fourth leaves.
+// attack is one chaos run. The first country rotates its log key, the second is restored from a backup, the third serves false
+// proofs, and the fourth leaves the root zone.
 type attack struct {
 	*network
 	liar      *liar
 	cosigners []*process // the witnesses of the first three countries, and the auditor
 	market    *market
-	people    []*person // of the first three countries
-	leavers   []*person // of the fourth
+	people    []*person // residents of the first three countries
+	leavers   []*person // residents of the fourth country
 	length    time.Duration
 	over      atomic.Bool
 	excuses   excuses
 
-	// restoring keeps moves, and the changes in its country, away from a restore. A lost move gives a passport two homes.
+	// restoring keeps a restore from overlapping with any move, or with updates in the restored country. A restore that lost a
+	// move would leave the passport with two home countries.
 	restoring sync.RWMutex
 
 	mu        sync.Mutex
 	counts    map[string]int
 	unexcused int
-	cutOff    map[registry.Country]time.Time // since when the resolver cannot reach it
+	cutOff    map[registry.Country]time.Time // when the resolver lost contact with each country
 }
 
 const (
 	zoneRefresh = 2 * time.Second
 
 	population = 27
-	settled    = 6 // the first people never move, so each country keeps two
+	settled    = 6 // this many people never move, so each country keeps two
 )
 
 func (a *attack) count(what string) {
@@ -53,9 +54,9 @@ func (a *attack) count(what string) {
 	a.counts[what]++
 }
 
-// refusal counts a refusal. One without an excuse fails the run at its end, so that the run shows how many there are.
+// refusal counts a failed request. An unexcused failure fails the run only at its end, so that the report shows their total.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
-	a.Must(nil) // the end of a failed run refuses everything
+	a.Must(nil) // stop if the run has already failed: then every request fails
 	if excused {
 		a.count("excused: " + what)
 		return
@@ -102,7 +103,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		n.shows(p.id, p.endpoint(), string(p.signed[len(p.signed)-1].Name), fmt.Sprintf(`"origin":"%s.example/`, p.home.code))
 	})
 	a.shows(traveller.id, string(traveller.signed[len(traveller.signed)-1].Name))
-	a.compareResolvers() // no fault has ended the following for good
+	a.compareResolvers() // the follower must have recovered from all faults
 	a.report()
 }
 
@@ -117,13 +118,13 @@ func (a *attack) found() {
 	auditor := a.cosigner("audit", "auditor")
 	a.cosigners = slices.Clone(a.processes[len(a.processes)-4:])
 
-	limits := "--node-timeout 3s --deadline 20s --refresh " + refresh.String() // a slow machine is no outage
+	limits := "--node-timeout 3s --deadline 20s --refresh " + refresh.String() // long timeouts: a slow machine is not an outage
 	a.follower = a.addResolver("follower", limits+" --follow xa,xb,xc,xd")
 	a.begin(func(c *country) string { return flags[c] }, "--need-witnesses 2 --need-auditors 1 --auditor "+auditor, limits)
 	a.Must(os.WriteFile(a.Path("liar.txt"), []byte(a.Run("zone trust %s"+follow, a.liar.of.code)), 0o600))
 }
 
-// newResident makes a passport, and returns when the resolver has proved it with its endpoint.
+// newResident creates a passport, and waits until the resolver returns it with a proof and its endpoint.
 func (a *attack) newResident(home, provider *country) *person {
 	p := newPerson(home, provider.vault)
 	_, err := p.home.client.Submit(a.Ctx, p.signed[0].Bytes())
@@ -154,9 +155,10 @@ func (a *attack) report() {
 	}
 }
 
-// live changes a passport every few seconds. One that moves does so about three times in the run.
+// live updates a passport every few seconds. If moves is set, it also moves the passport to another country about three times per
+// run.
 func (a *attack) live(p *person, moves bool) {
-	pause := max(8*time.Second, a.length/400) // within the quota
+	pause := max(8*time.Second, a.length/400) // stay within the operation quota
 	for moved := 0; !a.over.Load(); a.Sleep(rand.N(pause)) {
 		if moves && moved < registry.MaxMoves && rand.N(a.length) < 3*pause/2 {
 			a.relocate(p, a.countries[(slices.Index(a.countries, p.home)+1+rand.IntN(2))%3])
@@ -182,7 +184,7 @@ func (a *attack) change(p *person) {
 	}
 }
 
-// relocate is move with its excuse.
+// relocate moves a passport, and excuses the failures that the move causes.
 func (a *attack) relocate(p *person, to *country) {
 	a.restoring.RLock()
 	defer a.restoring.RUnlock()
@@ -212,12 +214,12 @@ func (a *attack) travel(p *person) {
 	}
 }
 
-// watch asks a resolver for one passport that it has proved, and judges each answer and each refusal.
+// watch repeatedly looks up a passport that the resolver has already verified, and checks each response and each error.
 func (a *attack) watch(resolver *process, p *person) {
 	who := resolver.Name + ": "
 	follows := resolver == a.follower
 
-	var last, whole answer // the last one, and the last with the strand's endpoint
+	var last, whole answer // the last response, and the last that had the strand's endpoint
 	for ; !a.over.Load(); a.Sleep(rand.N(400 * time.Millisecond)) {
 		got := answer{asked: time.Now()}
 		res, body, err := get(resolver.url() + wire.RecordPath(p.id))

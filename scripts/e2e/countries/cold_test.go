@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// coldBatches prints the medians of the time and the processor time of a cold batch, and of the time without verification.
+// coldBatches prints three medians: the latency and the CPU time of a cold batch, and the latency without verification.
 func coldBatches(n *network, passports, rounds int) {
 	ids := n.tenCountries(min(passports, wire.MaxResolve))
 	took := make([]float64, rounds)
@@ -26,7 +26,8 @@ func coldBatches(n *network, passports, rounds int) {
 		len(ids), median(took), median(used), median(unverified))
 }
 
-// unverifiedBatches asks each country's node for its own passports, without proofs. It returns the seconds until all have answered.
+// unverifiedBatches requests each country's passports directly from its node, without proofs. It returns the seconds until all
+// nodes have responded.
 func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 	byCountry := make(map[registry.Country][]registry.ID)
 	for _, id := range ids {
@@ -41,8 +42,8 @@ func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 	return time.Since(began).Seconds()
 }
 
-// coldBatch starts the resolver again with an empty directory, and sends it a batch. It returns the time until the
-// answer has ended, and the processor time of all servers, in seconds.
+// coldBatch restarts the resolver with an empty directory, and sends it a batch. It returns the batch's latency and the CPU time
+// of all servers, in seconds.
 func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	n.resolver.Kill()
 	n.Must(os.RemoveAll(n.Path("resolver")))
@@ -52,7 +53,7 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	return n.batch(n.resolver, ids).Seconds(), (n.processorTime() - before).Seconds()
 }
 
-// processorTime returns what all servers have used since they started.
+// cpuTime returns the total CPU time that all servers have used since they started.
 func (n *network) processorTime() (sum time.Duration) {
 	for _, p := range n.processes {
 		used, err := p.CPUTime()

@@ -3,12 +3,12 @@
 // Package countries runs a network of countries with a resolver, as real processes. Its tests inject faults into the network, and
 // its benchmarks measure it.
 //
-// In the chaos run, three countries of three nodes each witness each other. People change their passports and
-// move them, while cables are cut, processes are killed, and one country lies. Each answer of two resolvers, one of which
-// follows the logs, is held against what the people have signed.
+// In the chaos run, three countries of three nodes each witness each other. Holders update and move their passports, while links
+// are cut, processes are killed, and one country serves false proofs. Two resolvers are queried, one of which follows the logs.
+// Each response is checked against the operations that the holders signed.
 //
-// Routine things happen too: cosigners stop, keys rotate, policies
-// change, a country is restored, and a fourth one leaves. A company reads at a gate under grants that come and go.
+// Routine events happen too: cosigners stop, keys rotate, policies change, a country is restored, and a fourth one leaves.
+// Meanwhile a company reads from a gate, under grants that are issued and revoked.
 package countries
 
 import (
@@ -36,8 +36,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestChaos fails after a wrong answer, a stale one without its mark, a lie that was not caught, a read after a
-// revocation, or a refusal without an excuse (see excuses_test.go).
+// TestChaos fails on a wrong response, a stale response that is not flagged as stale, an undetected false proof, a read after a
+// revocation, or an error that no fault excuses (see excuses_test.go).
 func TestChaos(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	withNetwork(t, true, func(n *network) { chaos(n, *duration, *seed) })

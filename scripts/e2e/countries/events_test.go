@@ -21,7 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// events plays all events in a random order, again and again, and each at least once. Only one country leaves.
+// events plays rounds of all events in random order until the run's time is up, and always completes the first round. A country
+// leaves only in the first round.
 func (a *attack) events(dice *rand.Rand) {
 	defer a.over.Store(true)
 	some := func(of int) *country { return a.countries[dice.IntN(of)] }
@@ -32,7 +33,7 @@ func (a *attack) events(dice *rand.Rand) {
 		"the resolver is killed":         func() { a.restartResolvers(func() { a.Sleep(time.Second) }) },
 		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.cosigners[dice.IntN(4)]) },
 		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes, c.nodes[dice.IntN(3)]) },
-		// not the liar, which is no node
+		// excludes the lying country, whose proxy is not a node
 		"a country is cut from the resolver": func() { c := some(2); a.cut(c, c.nodes, a.resolvers()...) },
 		"a hidden change, refused":           func() { a.lie(hideChange, func() {}) },
 		"a fork, proved by evidence":         func() { a.lie(a.fork(a.liar), a.checkEvidence) },
@@ -61,7 +62,7 @@ func (a *attack) events(dice *rand.Rand) {
 	}
 }
 
-// recovers waits until a country publishes, and the resolver proves its answers.
+// recovers waits until country c publishes a checkpoint, and the resolver serves verified responses for it.
 func (a *attack) recovers(c *country) {
 	a.until("a checkpoint of "+string(c.code), func() error {
 		_, err := c.client.SubjectBundle(a.Ctx, merkle.Key{}, true)
@@ -70,7 +71,7 @@ func (a *attack) recovers(c *country) {
 	a.shows(c.vault.id, c.vault.url)
 }
 
-// lasts waits while a fault lasts. It keeps the resolver from a country, unless that is nil.
+// lasts sleeps for the duration of a fault. If c is not nil, it records that c is cut off from the resolver meanwhile.
 func (a *attack) lasts(d time.Duration, c *country) {
 	if c != nil {
 		set := func(t time.Time) { a.mu.Lock(); a.cutOff[c.code] = t; a.mu.Unlock() }
@@ -105,8 +106,8 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both(a.wires.Mend)
 }
 
-// lie lies until the resolver has refused the liar, and caught has returned. The operators of resolver and
-// gate then forgive the country, so that it can lie again.
+// lie makes the liar serve altered bundles until the resolver rejects them and caught returns. It then deletes any evidence at
+// the resolvers and the gate, as their operators would, so that the country can lie again.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)
@@ -124,7 +125,7 @@ func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	}
 }
 
-// restartResolvers kills the resolvers, calls meanwhile, and returns when they answer again.
+// restartResolvers kills the resolvers, calls meanwhile, restarts them, and waits until they respond.
 func (a *attack) restartResolvers(meanwhile func()) {
 	defer a.excuses.begin(excuse{cause: resolverDown})()
 	for _, resolver := range a.resolvers() {
@@ -156,7 +157,7 @@ func (a *attack) checkEvidence() {
 	}
 }
 
-// answers waits for the status 200.
+// awaitOK waits until url responds with status 200.
 func (n *network) answers(url string) {
 	n.until(url, func() error {
 		_, err := probe.Body(direct.Get(url))

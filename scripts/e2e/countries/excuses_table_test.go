@@ -33,8 +33,9 @@ func situationWith(e ...excuse) situation {
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
 }
 
-// The passport lives in xb. In each case the resolver refuses it with an error of this kind, some seconds after its last
-// proof. want says whether that is acceptable. An outage alone never is, because the last answer can stand in.
+// The passport lives in xb. In each case the resolver returns an error of the given kind, some seconds after it last verified the
+// passport. want says whether that is acceptable. An outage alone is never an excuse, because the resolver can serve its cached
+// response.
 func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -115,8 +116,8 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	}
 }
 
-// The passport lives in xb, and its strand's provider in xc. The strand was last proved 10 seconds ago, so an excuse that
-// ended 20 seconds ago no longer counts.
+// The passport lives in xb, and its strand's provider in xc. The strand was last verified 10 seconds ago, so an excuse that ended
+// 20 seconds ago does not apply.
 func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -143,8 +144,8 @@ func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	}
 }
 
-// An outage can begin after a changed passport is proved, and before its provider (in xb) is. Only then may the strand be
-// withheld without an excuse. whole is the last complete answer, and got the one that is judged.
+// An outage can begin after the resolver has verified a changed passport, and before it has verified the provider (in xb). Only
+// then may the strand be withheld without an excuse. whole is the last complete response, and got is the response under test.
 func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
@@ -170,8 +171,8 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	}
 }
 
-// A gate refuses a read for a passport in xb. An excuse that has ended still counts for about 20 seconds, or about 90 if the
-// reason is CountryUnreachable. That grace does not apply to a gate that was down.
+// A gate rejects a read for a passport in xb. An excuse still applies for about 20 seconds after it ends, or about 90 if the
+// reason is CountryUnreachable. There is no such grace period after a gate outage.
 func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -206,7 +207,7 @@ func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	}
 }
 
-// judgeRead takes the content that was read, the content that was stored, and whether the grant was already revoked.
+// judgeRead's arguments are the content that was read, the content that was stored, and whether the grant was already revoked.
 func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	t.Parallel()
 	left := situationWith(excuse{cause: suspended, country: "xb", from: ago(100)})
@@ -246,7 +247,7 @@ func TestFollowerIsExcusedOnlyForChangedPassportInOutage(t *testing.T) {
 
 	tests := map[string]struct {
 		kind  registry.Kind
-		shown uint64 // the seq of the last answer
+		shown uint64 // the seq in the last response
 		want  bool
 	}{
 		"an outage after a change":   {registry.Unavailable, 0, true},

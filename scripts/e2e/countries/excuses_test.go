@@ -13,28 +13,29 @@ import (
 	gates "github.com/dcann/dcann/registry/vault"
 )
 
-// This file judges availability. Only these causes excuse a refusal. An outage of a country, a witness or an auditor
-// is none, and neither is a new key, a new policy, or the restore of what has not changed.
+// cause is a kind of event that excuses failed requests; this file checks availability against them. Nothing else is an excuse:
+// not an outage of a country, a witness or an auditor, a new key, a new policy, or a restore that leaves the passport unchanged.
 type cause int
 
 const (
-	moving          cause = iota // a passport
-	lostChange                   // a passport, in a restore
-	lied                         // a country
-	suspended                    // a country; also one that has left, for ever
-	providerChanged              // a country; only for strands, and only in an outage
+	moving          cause = iota // a passport is moving to another country
+	lostChange                   // a restore lost an update of a passport
+	lied                         // a country serves false proofs
+	suspended                    // a country is suspended, or has left permanently
+	providerChanged              // a provider's record changed; excuses only withheld strands in an outage
 	resolverDown
 	gateDown
 )
 
-// excuse is a cause for some time. It names a passport or a country, or neither if it holds for all.
+// excuse is a cause that applies during a time interval. It applies to one passport, to one country, or to everything if both
+// fields are empty.
 type excuse struct {
 	cause       cause
 	passport    registry.ID
 	country     registry.Country
-	from, until time.Time // until is zero while it lasts
+	from, until time.Time // until is zero while the cause lasts
 
-	lifted bool // the board is ending the suspension, so a resolver may refuse or answer
+	lifted bool // the board is lifting the suspension, so lookups may fail or succeed
 }
 
 // excuses is safe for concurrent use.
@@ -65,20 +66,21 @@ func (x *excuses) all() []excuse {
 const (
 	// noticed is how long a server may take to learn of the start or the end of a cause, on a slow machine.
 	noticed = 20 * time.Second
-	// repeated is how long the resolver may repeat a failure: a quarter of the time that it has lasted.
+	// repeated bounds how long the resolver may return a cached failure. It caches a failure for a quarter of the time that the
+	// failure has lasted.
 	repeated = time.Minute
-	// outage is the longest time for which the events keep a country from giving proofs.
+	// outage is the longest time for which an event keeps a country from serving proofs.
 	outage = 90 * time.Second
 )
 
-// situation is what had happened when the answer to a question about one passport came.
+// situation holds the excuses and the passport's history at the moment when a response about the passport arrived.
 type situation struct {
 	excuses []excuse
 	history []signed
 	asked   time.Time
 }
 
-// has reports whether one of the causes has held after since: for the passport, for one of the countries, or for all.
+// has reports whether any of the causes applied after since to the passport, to one of the countries, or to everything.
 func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
 	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
 		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
@@ -91,7 +93,7 @@ func (s situation) has(since time.Time, countries []registry.Country, causes ...
 	})
 }
 
-// hit is has for the countries in which the passport has lived after since.
+// hit calls has with the countries in which the passport has lived after since.
 func (s situation) hit(since time.Time, causes ...cause) bool {
 	var homes []registry.Country
 	for _, op := range slices.Backward(s.history) {
@@ -107,14 +109,15 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the time from which a failure can still be repeated, unless a proof has come since.
+// lately returns the earliest time whose failures the resolver may still have cached. proved is the time of the last successful
+// proof, which clears earlier failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
 
 func (s situation) excusesSilence() bool { return s.has(s.asked, nil, resolverDown) }
 
-// excusesRefusal judges the resolver's refusal of a passport. proved is the time of its last proof of it.
+// excusesRefusal reports whether the resolver's error e is acceptable. proved is when the resolver last verified the passport.
 func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 	switch e.Kind {
 	case registry.InTransit:
@@ -123,21 +126,22 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 		return s.hit(s.lately(proved), lied, lostChange)
 	case registry.Suspended:
 		return s.hit(s.lately(proved), suspended)
-	case registry.Unavailable, registry.Stale: // each of these leaves no answer that could stand in
+	case registry.Unavailable, registry.Stale: // after these causes, no cached response can be served
 		return s.hit(proved, moving, lied, lostChange, suspended)
 	}
 	return false
 }
 
-// excusesFollower has the one further excuse of a resolver that follows. last is its last answer. Once the log has shown a change,
-// that answer no longer stands in during an outage.
+// excusesFollower reports whether e is acceptable from a resolver that follows the logs. Once the log has shown a change, such a
+// resolver cannot serve its cached response, last, during an outage.
 func (s situation) excusesFollower(e *registry.Error, last answer) bool {
 	inOutage := e.Kind == registry.Unavailable || e.Kind == registry.Stale
 	changed := last.record.Seq < s.history[len(s.history)-1].Seq
 	return inOutage && changed
 }
 
-// excusesWithholding judges an answer whose strand has no endpoint. whole is the last answer with it.
+// excusesWithholding reports whether it is acceptable that the strand in got lacks its endpoint. whole is the last response that
+// had the endpoint.
 func (s situation) excusesWithholding(got, whole answer) bool {
 	strand := got.record.Strands[0]
 	proved := whole.asOf()
@@ -146,8 +150,8 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	case registry.CountryUnverifiable:
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
-		// An outage can begin between the proof of a changed passport and that of its provider. An arrival is a
-		// change without a new operation: the source shows the transfer until it closes the passport.
+		// An outage can begin after a changed passport is verified and before its provider is. Arriving in a new country changes
+		// the passport without a new operation: the source country serves the transfer until it closes the passport.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)
@@ -155,7 +159,7 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	return false
 }
 
-// judgeCountry refuses an answer from a country that is suspended or has left.
+// judgeCountry returns an error if c, the country that proved a response, is suspended or has left.
 func (s situation) judgeCountry(c registry.Country) error {
 	for _, e := range s.excuses {
 		stillSuspended := e.cause == suspended && e.country == c && e.until.IsZero() && !e.lifted
@@ -166,7 +170,7 @@ func (s situation) judgeCountry(c registry.Country) error {
 	return nil
 }
 
-// excusesGate reports whether the gate may fail whatever it is asked. Nothing else excuses a refused revocation.
+// excusesGate reports whether a gate outage explains err. That is the only excuse for a failed revocation.
 func (s situation) excusesGate(err error) bool {
 	switch grant.ReasonOf(err) {
 	case gates.Unreachable, gates.Unavailable:
@@ -175,8 +179,8 @@ func (s situation) excusesGate(err error) bool {
 	return false
 }
 
-// excusesRead judges a refused read under a grant that stands, by the tables of apps/DESIGN.md. Nothing shows when the gate
-// has proved the passport last, so the excuses end after fixed times.
+// excusesRead reports whether a read under a valid grant may fail with err, according to the tables of apps/DESIGN.md. The test
+// cannot see when the gate last verified the passport, so excuses expire after fixed times.
 func (s situation) excusesRead(err error) bool {
 	switch since := s.asked.Add(-noticed); grant.ReasonOf(err) {
 	case grant.PassportMoving:
@@ -189,7 +193,7 @@ func (s situation) excusesRead(err error) bool {
 	return s.excusesGate(err)
 }
 
-// judgeRead judges a read that the gate has allowed. revoked says that it had answered the revocation before.
+// judgeRead checks a read that the gate allowed. revoked says whether the gate had already acknowledged the grant's revocation.
 func judgeRead(got, stored string, revoked bool) error {
 	switch {
 	case revoked:

@@ -22,8 +22,8 @@ func (n *network) resolvers() []*process {
 	return []*process{n.resolver, n.follower}
 }
 
-// compareResolvers checks that only the follower keeps an unchanged answer current without fetching it. Nobody else may ask the
-// second country for records meanwhile.
+// compareResolvers checks that the follower renews the proof of an unchanged passport without fetching it, and that the plain
+// resolver does fetch it. Nothing else may request records from the second country meanwhile.
 func (a *attack) compareResolvers() {
 	unchanged := a.people[4] // its provider is in the same country
 	neighbour := a.people[1]
@@ -46,7 +46,7 @@ func (a *attack) compareResolvers() {
 	if fetchesOf(a.resolver) == 0 {
 		a.Must(errors.New("the plain resolver has renewed an answer without fetching it"))
 	}
-	// A follower fetches like the other one while it lags, as it may on a busy machine.
+	// Retry, because a follower that lags, as it may on a busy machine, fetches like a plain resolver.
 	a.until("an answer that the follower renews from the log", func() error {
 		if fetches := fetchesOf(a.follower); fetches > 0 {
 			return fmt.Errorf("it has fetched the unchanged passport %d times", fetches)
@@ -56,7 +56,7 @@ func (a *attack) compareResolvers() {
 	a.count("follower: renewals of an answer that were seen to need no fetch")
 }
 
-// lookUp waits for a resolver's proved answer.
+// lookUp waits until the resolver returns p's record with a proof.
 func (a *attack) lookUp(resolver *process, p *person) (record wire.Record) {
 	a.until("an answer of the "+resolver.Name, func() error {
 		_, body, err := get(resolver.url() + wire.RecordPath(p.id))
@@ -71,7 +71,7 @@ func (a *attack) lookUp(resolver *process, p *person) (record wire.Record) {
 	return record
 }
 
-// bundleRequests returns how often a country's nodes were asked for the bundle of a record since they started.
+// bundleRequests returns the number of record bundle requests that a country's nodes have served since they started.
 func (a *attack) bundleRequests(c *country) (sum int) {
 	for _, node := range c.nodes {
 		_, metrics, err := get(node.url() + wire.PathMetrics)

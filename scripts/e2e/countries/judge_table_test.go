@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The passport lives in xa. Its history has its creation, and a second operation that was acknowledged just now. The correct
-// answer shows the creation alone, with a proof that is no newer than the second operation.
+// The passport lives in xa. Its history has a create, and a second operation that was acknowledged just now. The correct response
+// shows only the create, with a proof that is no newer than the second operation.
 func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	t.Parallel()
 	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})
@@ -22,11 +22,11 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	head := p.signed[0]
 	history := append(p.history(), signed{acknowledged: now})
 	var seen uint64      // the highest sequence number shown so far
-	var cutOff time.Time // since when the country is unreachable
+	var cutOff time.Time // when the country became unreachable
 
-	// Each case spoils a correct answer in one way. Its key is a part of the error that the harness must report.
+	// Each case corrupts a correct response in one way. Its key is a substring of the error that the harness must report.
 	tests := map[string]func(*answer){
-		// The unaltered answer passes.
+		// The unaltered response passes.
 		"<nil>":        func(*answer) {},
 		"nobody":       func(a *answer) { a.record.Record = nil },
 		"did not live": func(a *answer) { a.record.Proof.Origin = "h/xb" },
@@ -35,7 +35,7 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 		"lacks":      func(a *answer) { a.record.Proof.AsOf += 1000 },
 		"its strand": func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
 		"disagree":   func(a *answer) { a.stale = true },
-		// An answer from a country that has been unreachable for a minute must be marked as stale.
+		// A response for a country that has been unreachable for a minute must be flagged as stale.
 		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
 	}
 

@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// answer is what the resolver has said of a passport.
+// answer is a resolver's response to a passport lookup.
 type answer struct {
 	asked  time.Time
-	stale  bool // by the header
+	stale  bool // from the response header
 	record wire.Record
 }
 
@@ -32,8 +32,8 @@ func (a answer) country() registry.Country {
 	return country
 }
 
-// judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
-// cutOff is the time since which the resolver could not reach the country, or zero.
+// judge checks a response against the operations that the holder signed. seen is the highest seq in earlier responses. cutOff is
+// when the resolver lost contact with the country, or zero.
 func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
 	r := a.record
 	asOf := a.asOf()
@@ -64,14 +64,14 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 	return nil
 }
 
-// showsOrWithholds reports whether a strand has exactly this endpoint, or has none because of a country.
+// showsOrWithholds reports whether a strand has exactly this endpoint, or is withheld for a "country-" reason.
 func showsOrWithholds(s wire.Strand, endpoint string) bool {
 	withheld := s.Endpoint == nil && strings.HasPrefix(string(s.Withheld), "country-")
 	return withheld || slices.Equal(s.Endpoint, []string{endpoint})
 }
 
 const (
-	refresh    = time.Second            // of the resolver's cache
-	lastFetch  = 3 * time.Second        // for a fetch that had its answer when the cable was cut
+	refresh    = time.Second            // refresh interval of the resolver's cache
+	lastFetch  = 3 * time.Second        // allows for a fetch that completed just as the link was cut
 	clockSlack = 100 * time.Millisecond // registry time may be a little ahead
 )

@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// liar stands in front of the nodes of a country, and has the key of its log.
+// liar is a proxy in front of a country's nodes that can forge proofs, using the country's log key.
 type liar struct {
 	*httptest.Server
 	of  *country
 	lie atomic.Pointer[func(*proof.Bundle)] // alters the bundles of records; nil while it is honest
 }
 
-// newLiar listens where the namespaces reach this process.
+// newLiar starts a liar for c, on an address that the network namespaces can reach.
 func (n *network) newLiar(c *country) *liar {
 	route, err := net.Dial("udp", c.nodes[0].address) // sends nothing
 	n.Must(err)
@@ -63,13 +63,14 @@ func (l *liar) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-// hideChange leaves out the newest entry. Nothing signed is false then, so there is no evidence for others.
+// hideChange drops the newest entry from a bundle. No signature covers the lie, so it leaves no evidence for third parties.
 func hideChange(b *proof.Bundle) {
 	b.Record.Entries = b.Record.Entries[:max(0, len(b.Record.Entries)-1)]
 	b.Record.Map[len(b.Record.Map)-1]++
 }
 
-// fork signs another log of the present size, whose seal has another map, and shows that from now on.
+// fork signs a second log of the current size, whose seal has a different map root. It returns a lie that puts this fork into
+// every bundle.
 func (n *network) fork(l *liar) func(*proof.Bundle) {
 	b, err := l.of.client.SubjectBundle(n.Ctx, merkle.Key{}, true)
 	n.Must(err)
@@ -79,7 +80,7 @@ func (n *network) fork(l *liar) func(*proof.Bundle) {
 	var p tlogproof.TLogProof
 	n.Must(p.Unmarshal([]byte(b.Log)))
 	c.Root = rogue.Must(merkle.NewSeal(merkle.Hash(seal.Root), seal.Epoch, int64(seal.Time))).Hash()
-	for _, left := range p.Hashes { // the last leaf has no neighbours on its right
+	for _, left := range p.Hashes { // the last leaf has only left siblings
 		c.Root = tlog.NodeHash(left, c.Root)
 	}
 

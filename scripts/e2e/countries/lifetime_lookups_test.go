@@ -17,21 +17,21 @@ import (
 const (
 	lookupPause = 200 * time.Millisecond
 
-	// slowLookup is the time between two results from which on the wait counts as an outage, even if no lookup has failed.
+	// slowLookup is the gap between two results above which the wait is counted as an outage, even if no lookup failed.
 	slowLookup = 2 * time.Second
 )
 
-// lookups looks passports up at each resolver, past its cache, and measures the outages.
+// lookups queries each resolver for passports, bypassing its cache, and measures the outages.
 type lookups struct {
 	*network
 	resolvers []*process
 	people    []*person
 	watchers  []*watcher
-	decided   time.Time // the board's last decision in this step
+	decided   time.Time // time of the board's last decision in this step
 	over      atomic.Bool
 }
 
-// watcher looks one passport up at one resolver. It measures from its first result on.
+// watcher polls one resolver for one passport. It measures outages from its first result on.
 type watcher struct {
 	resolver *process
 	person   *person
@@ -39,7 +39,7 @@ type watcher struct {
 	mu       sync.Mutex
 	last     answer    // the latest fresh result
 	lastAt   time.Time // when it arrived
-	failure  error     // of the latest lookup
+	failure  error     // the latest lookup's error
 	outage   time.Duration
 	returned time.Time // the end of the latest outage
 	cause    error     // the last failure of that outage; nil if the lookup was only slow
@@ -115,8 +115,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has begun a lookup that shows the passport's newest operation. A resolver with the default interval
-// may not know a new country for a minute, so it waits for such a watcher only once that has had a result.
+// await waits until each watcher has a result, from a lookup started after this call, that shows the passport's newest operation.
+// A resolver with the default zone refresh interval may take a minute to learn of a new country, so await skips such a watcher
+// until its first result.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {
@@ -135,7 +136,7 @@ func (l *lookups) await() {
 	}
 }
 
-// changeAndAwait replaces the key of each passport, and waits until the resolvers show the new one.
+// changeAndAwait rotates the key of each passport, and waits until the resolvers show the new key.
 func (l *lookups) changeAndAwait() {
 	for _, p := range l.people {
 		l.rotate(p)
@@ -145,7 +146,7 @@ func (l *lookups) changeAndAwait() {
 
 func (l *lookups) noteDecision() { l.decided = time.Now() }
 
-// reset begins the measurement of a step.
+// reset clears the outage measurements at the start of a step.
 func (l *lookups) reset() {
 	l.decided = time.Time{}
 	for _, w := range l.watchers {

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestFederationLifetime takes one federation through the manual's procedures, one after another, while companies look passports up.
-// It fails for a wrong result, and for an outage that does not end. With -v, it prints the seconds without lookups for each step.
+// TestFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers are queried for passports.
+// It fails on a wrong result, or on an outage that does not end. With -v, it prints the length of the lookup outage in each step.
 func TestFederationLifetime(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	withNetwork(t, false, func(n *network) {
@@ -47,19 +47,19 @@ func TestFederationLifetime(t *testing.T) {
 	})
 }
 
-// lifetime is a federation whose first country has an eventful history.
+// lifetime is a federation whose first country goes through the manual's procedures.
 type lifetime struct {
 	*network
 	t       *testing.T
 	lookups *lookups
-	auditor *process // the first of three
+	auditor *process // the auditor audit1, one of three
 
 	// These describe the first country, under its current operator.
 	first   *country
-	cluster string // the directory of dcann cluster init
+	cluster string // the directory that dcann cluster init wrote
 	witness string // KEY@URL
-	entries int    // how many it has made
-	waiting string // an entry that the board has not published
+	entries int    // number of zone entries generated so far
+	waiting string // file of a zone entry that the board has not yet published
 }
 
 // foundFederation starts one country with three voters and three auditors, of which two must cosign.
@@ -73,7 +73,8 @@ func foundFederation(t *testing.T, n *network) *lifetime {
 	}
 	f.auditor = n.processes[len(n.processes)-1]
 
-	// All other servers have their default intervals. This resolver stands for one whose minute ends just after each decision.
+	// All other servers use the default zone refresh interval of a minute. This resolver simulates one that happens to refresh
+	// just after each board decision.
 	early := n.addResolver("early", "--zone-refresh 1s")
 	n.begin(func(*country) string { return "--offline --cosigner " + f.witness }, zone, "")
 
@@ -91,8 +92,8 @@ func (f *lifetime) step(name string, procedure func()) {
 	f.t.Logf("%-30s %s%s", name, f.lookups.report(), f.lookups.causes())
 }
 
-// settle waits until lookups work under the board's last decision. Only then does it write, because a write causes a checkpoint,
-// which might end an outage that an idle registry would still have.
+// settle waits until lookups work under the board's last decision, and then checks a write. The write comes last because it
+// triggers a checkpoint, which could hide an outage that would persist in an idle registry.
 func (f *lifetime) settle() {
 	f.awaitZone(f.lookups.resolvers[1])
 	f.lookups.await()
@@ -108,7 +109,7 @@ func (f *lifetime) awaitZone(servers ...*process) {
 	}
 }
 
-// decideWithoutKeyWarning has the board change the zone. It fails if the board is warned about an accreditation key.
+// decideWithoutKeyWarning has the board change the zone. It fails the test if the proposal warns about an accreditation key.
 func (f *lifetime) decideWithoutKeyWarning(format string, args ...any) {
 	flags := fmt.Sprintf(format, args...)
 	draft := fmt.Sprintf("draft-%d.json", f.decisions)
@@ -124,7 +125,7 @@ func hasKeyWarning(changes string) bool {
 	return strings.Contains(changes, "loses the accreditation key") || strings.Contains(changes, "gains the accreditation key")
 }
 
-// admit follows "Joining a root zone". The new country starts its node and its witness first.
+// admit adds a country, as in the manual's "Joining a root zone". The new country starts its node and its witness first.
 func (f *lifetime) admit(quorum string) {
 	started := len(f.processes)
 	c := f.addCountry(1)
@@ -138,7 +139,7 @@ func (f *lifetime) admit(quorum string) {
 	f.Must(os.WriteFile(f.Path("entry.json"), []byte(entry), 0o600))
 	f.decideWithoutKeyWarning("--country entry.json %s", quorum)
 
-	// The second country is one of the others when the third is admitted.
+	// Watch the second country too, to measure how admitting the third affects it.
 	if len(f.countries) == 2 {
 		c.vault = f.newVault(c)
 		f.lookups.watch(c)
@@ -156,7 +157,7 @@ func (f *lifetime) await(url, text string) {
 	})
 }
 
-// entry follows "Your zone entry" for the first country. It returns the entry's file.
+// entry generates a zone entry for the first country, as in the manual's "Your zone entry". It returns the file name.
 func (f *lifetime) entry(flags string) string {
 	f.entries++
 	file := fmt.Sprintf("entry-%d.json", f.entries)
@@ -175,7 +176,7 @@ func (f *lifetime) expectRefused(entry, reason string) {
 	}
 }
 
-// published returns the first country as the zone has it.
+// published returns the first country's entry in the published zone.
 func (f *lifetime) published() *federation.Country {
 	return rogue.Must(board.Published(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
 }
@@ -190,7 +191,8 @@ func (f *lifetime) currentLogs() (keys []string) {
 	return keys
 }
 
-// publishOverlappingEntries makes two entries before the board has met. Neither may undo the other, or remove the witness.
+// publishOverlappingEntries generates two zone entries before the board publishes either. Neither may undo the other, or remove
+// the witness.
 func (f *lifetime) publishOverlappingEntries() {
 	f.Run("key new --out xa/stolen.pem")
 	contact := f.entry("--contact desk")
@@ -204,13 +206,14 @@ func (f *lifetime) publishOverlappingEntries() {
 	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem,xa/stolen.pem")
 }
 
-// withdrawKey follows "Withdrawing an accreditation key", but the board has not met when the registry is lost.
+// withdrawKey follows the manual's "Withdrawing an accreditation key", but leaves the zone entry unpublished, so that it is still
+// pending when the registry is lost.
 func (f *lifetime) withdrawKey() {
 	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem --withdraw xa/stolen.pem")
 	f.waiting = f.entry("")
 }
 
-// config returns the flag for the settings of one of the first country's nodes.
+// config returns the --config flag for node i of the first country.
 func (f *lifetime) config(i int) string {
 	return fmt.Sprintf("--config %s/n%d/node.yaml", f.cluster, i)
 }
@@ -223,7 +226,7 @@ func (f *lifetime) submitPolicy(format string, args ...any) {
 	f.Must(os.Remove(f.Path("policy.jwt")))
 }
 
-// addSpareKey follows "Changing the policy".
+// addSpareKey adds a second accreditation key, as in the manual's "Changing the policy".
 func (f *lifetime) addSpareKey() {
 	spare := f.cluster + "/accreditation-2.pem"
 	f.Run("key new --out %s", spare)
@@ -236,14 +239,14 @@ func (f *lifetime) publicKey(file string) jws.Multikey {
 	return rogue.Must(wallet.ReadKey(f.Path(file))).Public().Multikey()
 }
 
-// rotateCheckpointKey follows "Changing the checkpoint key".
+// rotateCheckpointKey follows the manual's "Changing the checkpoint key".
 func (f *lifetime) rotateCheckpointKey() {
 	f.Run("key new --out next-key.pem")
 	f.publish(f.entry("--add-checkpoint-key next-key.pem"))
 	keys := f.currentLogs()
 	f.submitPolicy("--checkpoint %s", strings.Join(keys, ","))
 
-	// An entry about something else must not end the key that the nodes are about to use.
+	// An unrelated zone entry must not retire the key that the nodes are about to use.
 	f.publish(f.entry("--contact operations"))
 
 	key := rogue.Must(os.ReadFile(f.Path("next-key.pem")))
@@ -262,7 +265,8 @@ func (f *lifetime) rotateCheckpointKey() {
 	}
 }
 
-// rebuildVoter follows "Rebuilding a server". The empty node replays entries that allow only the old checkpoint key.
+// rebuildVoter wipes a voter and joins it again, as in the manual's "Rebuilding a server". The empty node replays entries that
+// allow only the old checkpoint key.
 func (f *lifetime) rebuildVoter() {
 	lost := f.first.nodes[2]
 	lost.Kill()
@@ -272,7 +276,7 @@ func (f *lifetime) rebuildVoter() {
 	f.Run("cluster join %s --retry 1m n2=%s", f.config(0), lost.peer)
 }
 
-// replaceAuditorKey replaces the key of an auditor whose disk is trusted. The auditor keeps what it has audited.
+// replaceAuditorKey replaces the key of an auditor whose disk is still trusted, so the auditor keeps its audit progress.
 func (f *lifetime) replaceAuditorKey() {
 	f.auditor.Shutdown()
 	f.Must(os.Remove(f.Path("audit1.pem")))
@@ -289,7 +293,8 @@ func (f *lifetime) replaceAuditorKey() {
 	f.auditor.Start()
 	f.decideWithoutKeyWarning("--auditor %s@%s", f.Run("witness key --key audit1.pem --name audit1.example/cosigner"), f.auditor.url())
 
-	// A checkpoint does not wait long for a cosignature that its quorum does not need, so a later one may be the first to have it.
+	// The leader waits only briefly for a cosignature that the quorum does not need, so it may take several checkpoints to
+	// appear.
 	f.awaitZone(f.first.nodes...)
 	f.until("the new key cosigns", func() error {
 		f.lookups.changeAndAwait()
@@ -311,7 +316,7 @@ func (f *lifetime) loseCountry() string {
 	return file
 }
 
-// restoreFrom follows "Restoring a registry", up to the point at which the nodes are ready.
+// restoreFrom follows the manual's "Restoring a registry", until the nodes are ready.
 func (f *lifetime) restoreFrom(backup string) {
 	f.Parallel(len(f.first.nodes), func(i int) { f.Run("restore %s %s", f.config(i), backup) })
 	for _, p := range f.first.nodes {
@@ -328,7 +333,8 @@ func (f *lifetime) resetAndRestore() {
 	f.restoreFrom(backup)
 }
 
-// restoreAfterRotation follows "The board's decision" for a policy that lists a checkpoint key.
+// restoreAfterRotation restores a registry whose policy lists a checkpoint key, and then follows the manual's "The board's
+// decision".
 func (f *lifetime) restoreAfterRotation() {
 	f.resetAndRestore()
 
@@ -352,7 +358,7 @@ func (f *lifetime) restoreAfterRotation() {
 	f.expectBothKeys()
 }
 
-// takeOver follows "Taking over a country". The successor has one node, and its own witness.
+// takeOver follows the manual's "Taking over a country". The successor has one node, and its own witness.
 func (f *lifetime) takeOver() {
 	heir := f.add("heir", "serve --config heir/n0/node.yaml --min-free 32MiB --http")
 	f.Run("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s%s",
@@ -372,12 +378,14 @@ func (f *lifetime) takeOver() {
 	f.submitPolicy("--successor")
 }
 
-// restoreAfterTakeover needs no further policy, because the successor's policy lists no checkpoint key.
+// restoreAfterTakeover restores the successor's registry. It needs no new policy, because the successor's policy lists no
+// checkpoint key.
 func (f *lifetime) restoreAfterTakeover() {
 	f.resetAndRestore()
 	entry := f.entry("")
 
-	// A real board takes longer than the leader waits for cosignatures. So the new log is published without them, and is then idle.
+	// A real board takes longer to decide than the leader waits for cosignatures. Wait until the new log is published without
+	// them, and sits idle.
 	f.await(f.first.nodes[0].url()+wire.PathCheckpoint, "")
 	f.publish(entry)
 	f.expectBothKeys()

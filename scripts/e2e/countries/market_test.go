@@ -38,7 +38,7 @@ type market struct {
 	shop    grant.Signer
 }
 
-// customer is a person with a granted strand at the gate. Its one file has her identifier.
+// customer is a person with a private strand at the gate. The strand's only file contains the passport's DID.
 type customer struct {
 	*person
 	session *gates.Session
@@ -46,7 +46,7 @@ type customer struct {
 	path    string
 }
 
-// openMarket starts the gate outside the namespaces: without a certificate, its endpoint must be on localhost.
+// openMarket starts the gate outside the network namespaces, because a gate without a TLS certificate needs a localhost endpoint.
 func (a *attack) openMarket() {
 	m := &market{shop: grant.Signer{KeyID: "sign", Key: testkit.Key()}}
 	m.shop.ID = a.register(a.countries[1], "shop", "--sign-key sign=%s --name Shop --role recipient --domain shop.example "+
@@ -79,7 +79,7 @@ func (a *attack) restartGate(meanwhile func()) {
 	a.answers(a.market.process.url() + "/dcann/readyz")
 }
 
-// rotateGate lists a new key, restarts the gate with it, and then retires the old one.
+// rotateGate adds a new signing key to the gate's record, restarts the gate with it, and then retires the old key.
 func (a *attack) rotateGate() {
 	m := a.market
 	c := a.countries[0]
@@ -109,8 +109,8 @@ func (a *attack) newCustomer(p *person) *customer {
 	a.shows(p.id, auth.KeyID)
 
 	a.until("a place", func() error {
-		place, err := c.session.Place(a.Ctx, "orders", "")
-		c.path = place.Path
+		folder, err := c.session.Place(a.Ctx, "orders", "")
+		c.path = folder.Path
 		return err
 	})
 
@@ -131,20 +131,20 @@ func (a *attack) newCustomer(p *person) *customer {
 	return c
 }
 
-// serve has all customers trade, while the company follows the root zone.
+// serve runs trade for all customers concurrently, and keeps the company's copy of the root zone up to date meanwhile.
 func (a *attack) serve(customers []*customer) {
 	zone, err := federation.NewFollower(federation.Config{Root: rogue.Must(os.ReadFile(a.Path("zone/1.root.json"))),
 		Sources: []string{a.Path("zone")}, Dir: federation.Dir(a.Path("shop-zone")), Now: time.Now})
 	a.Must(err)
 	defer zone.Close()
 	ctx, done := context.WithCancel(a.Ctx)
-	a.all(func() { zone.Run(ctx, zoneRefresh, func(error) {}) }, func() { // a failure shows in the reads
+	a.all(func() { zone.Run(ctx, zoneRefresh, func(error) {}) }, func() { // a failed refresh shows up as failed reads
 		defer done()
 		a.Parallel(len(customers), func(i int) { a.trade(customers[i], zone) })
 	})
 }
 
-// trade has a customer give grants and revoke them, and the company read before and after.
+// trade has a customer repeatedly issue and revoke a grant. The company reads before and after each revocation.
 func (a *attack) trade(c *customer, zone *federation.Follower) {
 	for !a.over.Load() {
 		now := time.Now().Unix()
@@ -160,8 +160,8 @@ func (a *attack) trade(c *customer, zone *federation.Follower) {
 	}
 }
 
-// use reads under a grant for a while, and has it revoked. It fails only if the company gets no access at first.
-// Each call has a resolver of its own, which knows nothing of earlier forks.
+// use reads under a grant for a while, and then revokes it. It returns an error only if the company cannot get access at the
+// start. Each call creates a new resolver, which holds no evidence of earlier forks.
 func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) error {
 	r := resolver.New(zone, resolver.Options{MaxStale: time.Hour})
 	defer r.Close()
@@ -192,7 +192,7 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 	return nil
 }
 
-// read reads the customer's file, and judges the result. revoked says that the gate has answered the revocation.
+// read reads the customer's file, and checks the result. revoked says whether the gate has acknowledged the revocation.
 func (a *attack) read(c *customer, access *company.Access, revoked bool) {
 	asked := time.Now()
 	got, err := fetchFile(a.Ctx, access)

@@ -23,18 +23,17 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// network is the directory, the cables and the processes of a run. Each process has a place of its own in the
-// wires.
+// network holds the directory, the network links and the processes of a run. Each process runs on its own host in wires.
 type network struct {
 	*sitetest.Drill
 
-	servers   *sitetest.Site // the drill's, without the variables of its commands
+	servers   *sitetest.Site // a copy of the site without the environment variables meant for commands
 	wires     fleet.Wires
 	processes []*process
 	countries []*country
 	resolver  *process
 	follower  *process // a second resolver; nil in the benchmarks
-	decisions int      // of the board, after the first
+	decisions int      // number of board decisions, not counting the first
 }
 
 type country struct {
@@ -46,16 +45,16 @@ type country struct {
 
 type process struct {
 	*sitetest.Process
-	place         int // in the wires; the gate has none
+	place         int // host number in network.wires; unset for the gate
 	peer, address string
 }
 
 func (p *process) url() string { return "http://" + p.address }
 
-// places are enough for ten nodes, four cosigners and two resolvers.
+// maxHosts is enough for ten nodes, four cosigners and two resolvers.
 const places = 16
 
-// withNetwork runs play as a drill, in namespaces or on loopback.
+// withNetwork calls play with a new network: in network namespaces if netns is set, otherwise on loopback.
 func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	t.Helper()
 	sitetest.Play(t, sitetest.Program(t), func(d *sitetest.Drill) {
@@ -75,7 +74,8 @@ func (n *network) until(what string, try func() error) {
 
 const follow = " --zone zone --zone-root zone/1.root.json"
 
-// add gives a process its place. The command ends in the flag for its address.
+// add defines a server on the next free host, without starting it. The command must end in the flag that takes the listen
+// address.
 func (n *network) add(name, format string, args ...any) *process {
 	p := &process{place: len(n.processes)}
 	p.peer, p.address = n.wires.Addresses(p.place)
@@ -92,7 +92,7 @@ func (n *network) cosigner(command, owner string) string {
 		owner, key).url()
 }
 
-// addCountry founds the next country. It is started with the zone.
+// addCountry initialises the next country with the given number of nodes. begin starts them.
 func (n *network) addCountry(nodes int) *country {
 	c := &country{code: registry.Country([]byte{'x', 'a' + byte(len(n.countries))})}
 	var members string
@@ -114,8 +114,8 @@ func (n *network) addCountry(nodes int) *country {
 	return c
 }
 
-// begin has a board admit all countries, and starts all processes. The arguments are further flags: for a
-// country's entry, for the zone, and for the resolver.
+// begin creates a root zone with all countries, and starts all processes. The arguments supply extra flags for a country's zone
+// entry, for zone init, and for the resolver.
 func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	for _, c := range n.countries {
 		text := n.Run("zone entry --cluster %s --operator %[1]s --contact %[1]s %s", c.code, entry(c))
@@ -139,7 +139,7 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	n.Parallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
 }
 
-// addResolver adds a resolver with further flags. Its directory has its name.
+// addResolver adds a resolver with extra flags. name is also its data directory.
 func (n *network) addResolver(name, flags string) *process {
 	return n.add(name, "resolver --data %s --min-free 32MiB --misses-per-second=-1 %s --listen", name, flags)
 }
@@ -160,10 +160,10 @@ var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{M
 
 var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
 
-// get returns an answer with its body.
+// get sends a GET request, and returns the response and its body.
 func get(url string) (*http.Response, []byte, error) { return probe.Read(direct.Get(url)) }
 
-// shows waits until each resolver's answer for a record has all of these texts.
+// shows waits until every resolver's response for the record contains all of texts.
 func (n *network) shows(id registry.ID, texts ...string) {
 	for _, resolver := range n.resolvers() {
 		n.until(fmt.Sprintf("the %s shows %s with %q", resolver.Name, id, texts), func() error {

@@ -56,17 +56,17 @@ type person struct {
 	home   *country
 
 	mu     sync.Mutex
-	signed []signed // by seq
+	signed []signed // indexed by seq
 }
 
-// signed is an operation, and what has become of it.
+// signed is a signed operation, with the country that it was sent to and the time of its acknowledgement.
 type signed struct {
 	*registry.Operation
 	in           registry.Country
-	acknowledged time.Time // zero until then
+	acknowledged time.Time // zero until acknowledged
 }
 
-// newPerson signs a passport, and sends nothing.
+// newPerson signs a passport's create operation, but does not submit it.
 func newPerson(home *country, v vault) *person {
 	p := &person{key: testkit.Key(), vault: v, home: home}
 	p.strand = rogue.Must(registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: v.id, Path: "s/8f3c",
@@ -103,7 +103,8 @@ func (n *network) accept(p *person, of *country) {
 	n.Must(err)
 }
 
-// operate sends the next operation until it is acknowledged. to is for a transfer. The edits change the record.
+// operate signs the passport's next operation, and submits it until it is acknowledged. to is the destination country of a
+// transfer, and otherwise empty. The edits modify the record.
 func (n *network) operate(p *person, act registry.Act, to registry.Country, edits ...func(*registry.Record)) {
 	head := p.signed[len(p.signed)-1]
 	record := *head.Record
@@ -116,7 +117,7 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country, edit
 	p.mu.Lock()
 	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
 	p.mu.Unlock()
-	// closed before the second try
+	// A retried transfer gets Misdirected if the first attempt has already closed the passport.
 	if _, err := p.home.client.Submit(n.Ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) {
 		n.Must(err)
 	}
@@ -133,7 +134,7 @@ func (n *network) rotate(p *person) {
 	p.key = next
 }
 
-// move takes all steps of a move, whatever crashes meanwhile.
+// move moves a passport to another country, and retries each step through any crashes.
 func (n *network) move(p *person, to *country) {
 	n.operate(p, registry.Transfer, to.code)
 

@@ -21,8 +21,8 @@ import (
 
 // This file has the routine events. Each is done with the commands of the runbook.
 
-// stopCosigners outlasts the 30 s after which leaders publish without a quorum. The witness's own country then lacks
-// only the auditor. At the end, the others lack only the witness.
+// stopCosigners stops a witness and the auditor for longer than the 30 s after which leaders publish without a cosigner quorum.
+// The witness's own country then lacks only the auditor. For the last 3 s, the other countries lack only the witness.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)
@@ -30,14 +30,14 @@ func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Start()
 }
 
-// newKey makes a key file with a name of its own, and returns the name.
+// newKey creates a key file with a unique name, and returns the name.
 func (a *attack) newKey() string {
 	file := fmt.Sprintf("key-%d.pem", time.Now().UnixNano())
 	a.Run("key new --out %s", file)
 	return file
 }
 
-// rotateProviders replaces the keys that have accepted all strands, and the key of the gate.
+// rotateProviders rotates the providers' signing keys, which signed all strand acceptances, and then the gate's key.
 func (a *attack) rotateProviders() {
 	for _, c := range a.countries[:3] {
 		end := a.excuses.begin(excuse{cause: providerChanged, country: c.code})
@@ -48,7 +48,7 @@ func (a *attack) rotateProviders() {
 	a.rotateGate()
 }
 
-// amend has the board change the entry of a country, and returns the new one.
+// amend has the board change a country's zone entry, and returns the new entry.
 func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federation.Country) {
 	file := string(c.code) + ".json"
 	a.Must(json.Unmarshal(rogue.Must(os.ReadFile(a.Path(file))), &entry))
@@ -58,12 +58,13 @@ func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federa
 	return entry
 }
 
-// listed is how many keys of one sort a country keeps in the zone.
+// listed is how many log keys, or extra accreditation keys, the test keeps in a country's zone entry.
 const listed = 15
 
 func newest[T any](list []T, next T) []T { return append(list[max(0, len(list)-listed+1):], next) }
 
-// nextPolicy signs the next policy with these flags, and submits it. It waits for no follower of the zone.
+// nextPolicy signs the country's next policy with these flags, and submits it. It does not wait for other servers to refresh the
+// root zone.
 func (a *attack) nextPolicy(c *country, format string, args ...any) {
 	file := fmt.Sprintf("policy-%d.jwt", a.decisions)
 	a.Run("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
@@ -93,9 +94,10 @@ func (a *attack) changePolicy(c *country) {
 	a.nextPolicy(c, "--accreditation %s/accreditation.pem,%s --per-hour %d %s", c.code, file, 1000-a.decisions%100, withdraw)
 }
 
-// addLog has the board list the log of a country with this key file and epoch. It returns the keys of all its logs.
-func (a *attack) addLog(c *country, file string, epoch uint64) (keys []string) {
-	trust := a.Run("trust --key %s --origin %s", file, proof.Origin(string(c.code)+".example", c.code, epoch))
+// addLog has the board add a log with this key file and timeline number to the country's zone entry. It returns the keys of all
+// the country's logs.
+func (a *attack) addLog(c *country, file string, timeline uint64) (keys []string) {
+	trust := a.Run("trust --key %s --origin %s", file, proof.Origin(string(c.code)+".example", c.code, timeline))
 	key := rogue.Must(proof.ParseTrust([]byte(trust + "\n"))).Logs()[0].Keys[0]
 	for _, l := range a.amend(c, func(e *federation.Country) { e.Logs = newest(e.Logs, federation.Log{Key: key}) }).Logs {
 		keys = append(keys, l.Key)
@@ -117,8 +119,8 @@ func (a *attack) rotateLog(c *country) {
 	}
 }
 
-// restore puts all nodes of a country back to a backup. That lacks a change of one passport, which the resolver has
-// proved. Only this passport may be refused, and only until its holder sends the change again.
+// restore restores all nodes of a country from a backup. The backup lacks one passport's update that the resolver has already
+// verified. Only lookups of that passport may fail, and only until its holder resubmits the update.
 func (a *attack) restore(c *country) {
 	a.restoring.Lock()
 	defer a.restoring.Unlock()
@@ -133,7 +135,7 @@ func (a *attack) restore(c *country) {
 	a.operate(loser, registry.Update, "")
 	lost := loser.signed[len(loser.signed)-1]
 	a.shows(loser.id, string(lost.Name))
-	oldEpoch := a.epochAfter(c, 0) // a restored node still shows it until it has applied the leader's first entries
+	oldTimeline := a.epochAfter(c, 0) // restored nodes report this one until they apply the leader's first entries
 
 	defer a.excuses.begin(excuse{cause: lostChange, passport: loser.id})()
 	for _, p := range c.nodes {
@@ -145,17 +147,17 @@ func (a *attack) restore(c *country) {
 		c.nodes[i].Start()
 	})
 	a.answers(c.nodes[0].url() + "/readyz")
-	epoch := a.epochAfter(c, oldEpoch)
-	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), epoch)
-	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, epoch))
+	timeline := a.epochAfter(c, oldTimeline)
+	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), timeline)
+	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, timeline))
 	a.shows(loser.id, wire.ProblemBase+string(registry.Unverifiable))
 	_, err := c.client.Submit(a.Ctx, lost.Bytes())
 	a.Must(err)
 	a.shows(loser.id, string(lost.Name))
 }
 
-// epochAfter waits until a country shows a timeline whose epoch is above earlier, and returns that epoch.
-func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
+// timelineAfter waits until a country reports a timeline number above earlier, and returns it.
+func (a *attack) epochAfter(c *country, earlier uint64) (timeline uint64) {
 	a.until("the next timeline of "+string(c.code), func() error {
 		who, err := c.client.Registry(a.Ctx)
 		if err != nil {
@@ -164,13 +166,13 @@ func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
 		if who.Timeline == nil || who.Timeline.Epoch <= earlier {
 			return fmt.Errorf("it has %v", who.Timeline)
 		}
-		epoch = who.Timeline.Epoch
+		timeline = who.Timeline.Epoch
 		return nil
 	})
-	return epoch
+	return timeline
 }
 
-// settleLeavers gives the fourth country three passports: one that will stay, another native, and one from abroad.
+// settleLeavers gives the fourth country three passports: two created there, of which the first will stay, and one that moves in.
 func (a *attack) settleLeavers() {
 	first := a.countries[0]
 	fourth := a.countries[3]
@@ -181,7 +183,8 @@ func (a *attack) settleLeavers() {
 	a.shows(guest.id, guest.endpoint(), fmt.Sprintf(`/%s"`, fourth.code))
 }
 
-// leave suspends a country, lets two passports move out, and has it leave. A newcomer must find both without it.
+// leave suspends a country, moves two passports out, and marks the country as having left. A client with no cached state must
+// then still resolve both passports.
 func (a *attack) leave(c *country) {
 	stays := a.leavers[0]
 	movers := a.leavers[1:]
@@ -196,7 +199,7 @@ func (a *attack) leave(c *country) {
 	a.decide("--status %s=leaving", c.code)
 	a.shows(stays.id, stays.endpoint())
 	endLifting()
-	a.nodesFollow() // or they refuse the moves
+	a.nodesFollow() // otherwise the nodes reject the moves
 	a.Parallel(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 
 	a.excuses.begin(excuse{cause: suspended, country: c.code})
@@ -211,7 +214,7 @@ func (a *attack) leave(c *country) {
 	})
 }
 
-// nodesFollow waits until all nodes have the last decision of the board.
+// nodesFollow waits until all nodes have loaded the board's last decision.
 func (a *attack) nodesFollow() {
 	for _, c := range a.countries {
 		for _, p := range c.nodes {

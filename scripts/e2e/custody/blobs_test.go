@@ -18,9 +18,9 @@ import (
 
 // This file corrupts stored files behind a gate's back, on disk or in a bucket.
 
-// blobs is where a gate keeps the content of files, as its disk or its bucket sees it.
+// blobs gives direct access to the file contents that a gate stores on disk or in a bucket.
 type blobs interface {
-	// each calls change with every blob. If that reports a change, the result replaces the blob, and nil removes it.
+	// each calls change with every blob. If change returns true, its result replaces the blob, and a nil result deletes it.
 	each(ctx context.Context, change func([]byte) (_ []byte, changed bool)) error
 }
 

@@ -13,7 +13,7 @@ import (
 
 // This file has the scene in which a vault's clock is wrong for a while.
 
-// settableClock puts a gate's clock a year ahead while the file DATA.ahead exists.
+// settableClock is a source patch that puts a gate's clock a year ahead while the file DATA.ahead exists.
 var settableClock = patch{
 	file: "cmd/dcann/internal/apps/gatecmd/run.go",
 	line: "resolving := env.Registries.Options\n",
@@ -26,14 +26,14 @@ var settableClock = patch{
 	`,
 }
 
-// leaver is a further customer, whom the provider erases.
+// leaver is an extra customer whose data the provider erases.
 type leaver struct {
 	id      string
 	content digest
 }
 
-// jumpClock puts the clocks of a vault's gates ahead in the middle of an upload, restarts a gate, and corrects the clocks. The
-// provider erases a customer before and after the restart, which also makes the gate run all jobs that seem due.
+// jumpClock sets the clocks of a vault's gates a year ahead in the middle of an upload, restarts a gate, and corrects the clocks.
+// The provider erases a customer before and after the restart, which also makes the gate run all jobs that appear to be due.
 func (r *run) jumpClock(v *vault) {
 	s := r.ensureFileAndGrant(r.strandAt(v))
 	p := r.liveGrant(s)
@@ -91,7 +91,7 @@ func (r *run) jumpClock(v *vault) {
 	r.audit(s)
 }
 
-// newLeaver makes a customer with one file, at the vault of a strand.
+// newLeaver creates a customer with one file, in the same vault as s.
 func (r *run) newLeaver(s *strand) leaver {
 	r.count("a further customer")
 	who := fmt.Sprint("leaver", r.tally["a further customer"])

@@ -29,8 +29,8 @@ var (
 type mutant struct {
 	name, file string
 	function   string // the first line of the function
-	scenes     string // part of the names of the scenes that must fail
-	reason     reason // why they must fail
+	scenes     string // substring that selects the scenarios that must fail
+	reason     reason // the expected failure reason
 }
 
 var mutants = []mutant{
@@ -50,12 +50,12 @@ var mutants = []mutant{
 	},
 }
 
-// patch adds code after a line of the product.
+// patch inserts code after a line of a product source file.
 type patch struct{ file, line, code string }
 
 func (m mutant) patch() patch { return patch{m.file, m.function, " return nil;"} }
 
-// overlay returns the flag with which go builds the product with patches.
+// overlay returns the -overlay flag that makes go build apply the patches.
 func overlay(t *testing.T, patches ...patch) string {
 	replaced := map[string]string{}
 	for _, p := range patches {
@@ -76,7 +76,7 @@ func overlay(t *testing.T, patches ...patch) string {
 	return "-overlay=" + list
 }
 
-// announceSeed picks the seed if the flag leaves that to chance, and prints how to repeat the test.
+// announceSeed picks a random seed if -seed is 0, and prints the command that repeats the run.
 func announceSeed(t *testing.T) {
 	if *seed == 0 {
 		*seed = 1 + rand.Uint64N(1e9)
@@ -84,8 +84,8 @@ func announceSeed(t *testing.T) {
 	fmt.Printf("to play this run again: go test -tags e2e ./scripts/e2e/custody -run %s -seed %d -rounds %d\n", t.Name(), *seed, *rounds)
 }
 
-// TestCustody checks that no acknowledged file or revocation is lost when processes die, stores roll back and blobs are corrupted.
-// The short form has only the writes during a move.
+// TestCustody checks that no acknowledged file or revocation is lost when processes die, stores roll back and blobs are
+// corrupted. With -short, it only tests writes during a move.
 func TestCustody(t *testing.T) {
 	announceSeed(t)
 	var program string

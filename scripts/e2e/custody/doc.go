@@ -1,9 +1,11 @@
-// Package custody is a seeded run of real processes, which shows that a vault loses no file and forgets no revocation.
+// Package custody runs seeded fault scenarios against real processes, to show that a vault loses no file and forgets no
+// revocation.
 //
 //	go test -tags e2e ./scripts/e2e/custody [-seed N] [-rounds N]
 //
-// A person with two devices and two companies use three vaults, while the run kills devices and gates, fails a database
-// over, puts snapshots back, damages blobs and sets clocks wrong.
-// The seed decides the order of the scenes, their files, and the request at which a process dies.
-// Start reading at scenes_test.go; judge_test.go has the rules.
+// A holder with two devices and two companies use three vaults. Meanwhile the run kills devices and gates, fails over a database,
+// restores old snapshots, corrupts blobs and skews clocks. The seed determines the order of the scenarios, their files, and the
+// request at which a process is killed.
+//
+// Start reading at scenes_test.go; judge_test.go has the rules that the results must satisfy.
 package custody

@@ -16,17 +16,17 @@ import (
 // This file has the operations on the holder's files. Each runs a command and records its outcome, so that audit can compare
 // the vault with what was acknowledged.
 
-// strand is what the run knows of one of the holder's strands.
+// strand is the run's model of one of the holder's strands.
 type strand struct {
 	name       string
 	at         *vault
 	moving     *vault // the destination of its unfinished move
-	finishWith string // a flag for that move
+	finishWith string // an extra flag needed to finish that move
 	files      map[string]*file
-	sent       map[digest]bool // all uploads; unanswered appends and conflict copies get unknown names
+	sent       map[digest]bool // all uploaded contents, to recognise unacknowledged appends and conflict copies
 }
 
-// names returns the files that the strand has, as far as the run knows.
+// names returns the files that should exist: those whose last write was acknowledged and was not a deletion.
 func (s *strand) names() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.files)), func(name string) bool {
 		last := s.files[name].last()
@@ -54,7 +54,7 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 	a := r.breakpoint
 	r.breakpoint = nil
 	attempt := func() result {
-		if r.onlyDevice == "" { // a command that is held stays with its gate
+		if r.onlyDevice == "" { // keep the same gate while a command is held at a breakpoint
 			r.database.serving.Store(pick(r, r.database.gates))
 		}
 		res := r.tryWithBreakpoint(a, who, format, args...)
@@ -77,7 +77,8 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 	return res
 }
 
-// newContent writes the file "upload". A gate checks a file above 256 KiB only by its size, and leaves the rest to clients.
+// newContent writes random bytes to the file "upload", and returns their digest. A gate checks only the size of a file above 256
+// KiB, and leaves the content check to clients.
 func (r *run) newContent(s *strand, size int) digest {
 	content := make([]byte, size)
 	for i := range content {
@@ -139,13 +140,13 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // otherwise the move asks whether the holder has deleted the file, or the new vault has lost it
+	if s.at == s.moving { // otherwise the move prompts: did the holder delete the file, or the new vault lose it?
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)
 }
 
-// move moves a strand, or finishes its move. It judges the files afterwards.
+// move moves a strand, or finishes an interrupted move, and then audits its files.
 func (r *run) move(s *strand, to *vault) {
 	from := s.at
 	s.moving = to
@@ -160,7 +161,7 @@ func (r *run) move(s *strand, to *vault) {
 	}
 }
 
-// finishMove notes that a move has ended. No loss at the old vault excuses a file any more.
+// finishMove records that a move has ended. From then on, a rollback at the old vault does not excuse a missing file.
 func (r *run) finishMove(s *strand) {
 	s.at = s.moving
 	s.moving = nil
@@ -178,7 +179,7 @@ func (r *run) otherVault(s *strand) *vault {
 	return pick(r, slices.DeleteFunc(slices.Clone(r.vaults), func(v *vault) bool { return v == s.at || v.willRollBack }))
 }
 
-// locate asks the passport where a strand is.
+// locate sets s.at to the move's destination if the passport already lists the strand there.
 func (r *run) locate(s *strand) {
 	var listed []struct{ ID, Provider string }
 	r.must(json.Unmarshal([]byte(r.do(r.device(), "vault ls -o json")), &listed))
@@ -191,8 +192,9 @@ func (r *run) locate(s *strand) {
 
 var lostSpan = regexp.MustCompile(`^WARNING: (\w+) has gone back .* between (\S+) and (\S+) may be lost`)
 
-// recordLostSpans records the periods of lost writes that a command has warned of. It returns the lines without repeated warnings.
-func (r *run) recordLostSpans(lines []string) (news []string) {
+// recordLostSpans records the periods of lost writes that a command's output warns about. It returns lines without the warnings
+// that it has seen before.
+func (r *run) recordLostSpans(lines []string) (unseen []string) {
 	for _, line := range lines {
 		if m := lostSpan.FindStringSubmatch(line); m != nil {
 			v := r.vaults[slices.IndexFunc(r.vaults, func(v *vault) bool { return v.name == m[1] })]
@@ -203,12 +205,12 @@ func (r *run) recordLostSpans(lines []string) (news []string) {
 			}
 			v.lost = append(v.lost, span{from, to})
 		}
-		news = append(news, line)
+		unseen = append(unseen, line)
 	}
-	return news
+	return unseen
 }
 
-// namedAsDamaged reports whether a line of a command's messages says that this file is damaged.
+// namedAsDamaged reports whether the command's stderr reports the named file as damaged.
 func namedAsDamaged(res result, name string) bool {
 	return slices.ContainsFunc(strings.Split(res.stderr, "\n"), func(line string) bool {
 		return strings.Contains(line, name) && strings.Contains(line, "damaged")
@@ -237,7 +239,7 @@ func (r *run) fetch(s *strand) (found map[string]digest) {
 		return res.err()
 	})
 
-	entries, _ := os.ReadDir(r.path("fetched")) // an empty strand may make no directory
+	entries, _ := os.ReadDir(r.path("fetched")) // the directory may be missing if the strand is empty
 	for _, e := range entries {
 		content, err := os.ReadFile(r.path("fetched", e.Name()))
 		r.must(err)

@@ -13,19 +13,19 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file gives, uses and revokes grants, and checks that a revoked grant never reads again.
+// This file issues, uses and revokes grants, and checks that a revoked grant never allows another read.
 
-// permission is a grant with its successors, which all have its nonce.
+// grantChain is a grant and the successors that replace it, which all share its nonce.
 type permission struct {
 	company     company
 	strand      *strand
-	file, nonce string // the company's file, and the nonce of its request
+	file, nonce string // the company's grant file, and the nonce of its request
 
 	revokeTried bool   // the holder has tried to revoke it
 	revoked     bool   // a vault has acknowledged the revocation
-	by          *gate  // the gate that has committed the revocation, if the run knows that
-	at          *vault // of that gate
-	token       token  // worked just before the revocation
+	by          *gate  // the gate that committed the revocation, if known
+	at          *vault // the vault at which the grant was revoked
+	token       token  // an access token that worked just before the revocation
 }
 
 type token struct {
@@ -42,7 +42,7 @@ func (r *run) liveGrant(s *strand) *permission {
 	return pick(r, live)
 }
 
-// grant has a company request a grant, and the holder approve it. It returns nil if the company gets no answer.
+// grant has a company request a grant, and the holder approve it. It returns nil if the approval fails.
 func (r *run) grant(s *strand) *permission {
 	c := r.companies[len(r.grants)%len(r.companies)]
 	link := r.do(c.name, "request --key %s-sign.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
@@ -65,7 +65,7 @@ func (r *run) grant(s *strand) *permission {
 // listed is a line of dcann grant list.
 type listed struct{ Name, Status, Grant string }
 
-// has reports whether a listed grant belongs to the permission.
+// has reports whether the listed grant belongs to the chain.
 func (p *permission) has(l listed) bool {
 	g, err := grant.Parse(l.Grant)
 	return err == nil && g.Nonce == p.nonce
@@ -76,7 +76,7 @@ func (r *run) list(device, flags string) (all []listed) {
 	return all
 }
 
-// revoke ends a grant. Unless a move is under way, the company first shows that it can read.
+// revoke revokes a grant. Unless a move is in progress, it first checks that the company can read.
 func (r *run) revoke(p *permission) {
 	who := r.device()
 	s := p.strand
@@ -142,7 +142,7 @@ func (r *run) expectRefused(p *permission, why reason) {
 	})
 }
 
-// read has a company read a file under a live grant, and judges it.
+// read has a company read a file under a live grant, and checks the content.
 func (r *run) read(p *permission) {
 	s := p.strand
 	names := slices.DeleteFunc(s.names(), func(name string) bool { return s.files[name].last().damaged })
@@ -156,7 +156,8 @@ func (r *run) read(p *permission) {
 	}
 }
 
-// confirm deposits again the grants that a vault has lost. Only the device that gave a grant may know it.
+// confirm deposits again any grants that a vault has lost. It checks both devices, since a grant may be known only to the device
+// that issued it.
 func (r *run) confirm() {
 	for _, device := range []string{"laptop", "phone"} {
 		for _, l := range r.list(device, "") {

@@ -35,7 +35,7 @@ type failure struct {
 
 func (f *failure) Error() string { return string(f.reason) + ": " + f.detail }
 
-// digest is the SHA-256 of a file's content, or one of two constants.
+// digest is the SHA-256 of a file's content, or the constant absent or damaged.
 type digest string
 
 const (
@@ -53,23 +53,23 @@ type write struct {
 	when         span
 	acked        bool // the command has succeeded, or the file was seen with this content
 	inMove       bool // a move of the strand was under way
-	willRollBack bool // the store that got it is going to be rolled back
+	willRollBack bool // the store that received it will be rolled back
 	lost         bool // it was rolled back, within a period that the wallet has warned of
 	damaged      bool // the run has damaged its blob
 }
 
-// file is the history of one name, oldest first.
+// file is the write history of one file name, oldest first.
 type file struct{ writes []*write }
 
-// judge checks what was found under the name, and returns the write that explains it. That is the last
-// acknowledged write that was not reported as lost, or any write after it.
+// judge returns the write that explains the content found in the file, or a failure. The allowed writes are the last acknowledged
+// one that was not reported as lost, and any after it.
 func (f *file) judge(found digest) (*write, *failure) {
 	for i, w := range slices.Backward(f.writes) {
 		if w.content == found || found == damaged && w.damaged {
 			return w, nil
 		}
 
-		// A move keeps the last version if it cannot tell a deletion from a loss. The manual says so.
+		// As the manual says, a move keeps a file's last version if it cannot distinguish a deletion from a loss.
 		if !w.acked || w.lost || w.content == absent && w.inMove {
 			continue
 		}
@@ -98,13 +98,14 @@ func (f *file) judge(found digest) (*write, *failure) {
 	return &write{content: absent}, nil
 }
 
-// settle makes a write the last one, so that the file must stay as it was seen.
+// settle drops the writes after w, so that later audits expect the content that was just observed.
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
-	w.acked = w.acked || w.content != absent // a delete without an answer may be in no journal
+	w.acked = w.acked || w.content != absent // an unacknowledged delete may be missing from the revocation journal
 }
 
-// excuse marks rolled-back writes as lost if they lie in a reported span. Deletes are never excused: the journal must repeat them.
+// excuse flags rolled-back writes as lost if they overlap a reported span. Deletes are never excused, because the gate must
+// replay them from its revocation journal.
 func (f *file) excuse(reported []span) {
 	for _, w := range f.writes {
 		w.lost = w.willRollBack && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {
@@ -120,7 +121,7 @@ func (f *file) last() *write {
 	return f.writes[len(f.writes)-1]
 }
 
-// Each case has the last write, what is then found in the file, and the expected failure, or "" for none. The wallet has
+// Each case gives the last write, the content then found in the file, and the expected failure, or "" for none. The wallet has
 // warned that writes in the span at(10) may be lost.
 func TestJudgeClassifiesFileContent(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }

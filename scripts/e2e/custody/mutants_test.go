@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// TestSeededBugsAreCaught tests the harness: it must fail on each mutant, for the mutant's reason.
+// TestSeededBugsAreCaught tests the harness: each mutant must make the run fail, with the expected reason.
 func TestSeededBugsAreCaught(t *testing.T) {
 	announceSeed(t)
 	bucket := storagetest.S3(t)

@@ -35,10 +35,10 @@ const (
 	answered moment = "before the answer arrives"
 )
 
-// breakpoint pauses one request of a command at a moment, and calls onHit. The command's own progress triggers it, so no fault
-// depends on the speed of the machine.
+// breakpoint pauses one of a command's requests at a given moment, and calls onHit. It is triggered by the command's own
+// progress, so that no fault depends on the speed of the machine.
 type breakpoint struct {
-	wants  func(body []byte) bool // sees each request that changes something, until it returns true
+	wants  func(body []byte) bool // called for each mutating request, until it returns true
 	moment moment
 	onHit  func(client *proc.Process, at *gate, request string) (proceed bool)
 
@@ -46,7 +46,7 @@ type breakpoint struct {
 	reached   chan func(*proc.Process)
 }
 
-// watch runs a command to its end, and calls onHit if it reaches the breakpoint. It returns the command's log.
+// watch runs a command to completion, and calls onHit if it reaches the breakpoint. It returns the command's log.
 func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	var reached chan func(*proc.Process)
 	if a != nil {
@@ -74,12 +74,12 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	}
 }
 
-// hold has the run's goroutine call onHit, and reports whether the request may proceed.
+// hold calls onHit on the run's goroutine, and reports whether the request may proceed.
 func (a *breakpoint) hold(request *http.Request, at *gate) bool {
 	proceed := make(chan bool, 1)
 	select {
 	case a.reached <- func(client *proc.Process) {
-		defer close(proceed) // also if the run fails in onHit
+		defer close(proceed) // unblocks hold even if onHit fails the run
 		proceed <- a.onHit(client, at, request.Method+" "+request.URL.Path)
 	}:
 		return <-proceed
@@ -103,7 +103,7 @@ func (v *vault) listen(t *testing.T) string {
 
 var errCut = errors.New("the run has cut the request off")
 
-// RoundTrip passes a request on to the gate that serves.
+// RoundTrip forwards a request to the gate that is currently serving.
 func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
 	g := v.serving.Load()
 	a := v.breakpoint.Load()
@@ -143,7 +143,7 @@ func (a *breakpoint) intercept(request *http.Request, body []byte, g *gate) (*ht
 		return client.Transport.RoundTrip(request)
 	}
 
-	// The breakpoint is hit when the transport has written all that it gets.
+	// The breakpoint is hit once the transport has written as much of the request as it is given.
 	onHit := sync.OnceFunc(func() { a.hold(request, g) })
 	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
 		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go onHit() }}))
@@ -159,7 +159,7 @@ func (a *breakpoint) intercept(request *http.Request, body []byte, g *gate) (*ht
 	return nil, errCut
 }
 
-// readerFunc is an empty reader that calls a function.
+// readerFunc is an empty reader that calls a function when it is read.
 type readerFunc func()
 
 func (f readerFunc) Read([]byte) (int, error) {

@@ -21,8 +21,8 @@ import (
 // run is the state of one test run with one binary. It belongs to one goroutine. A failure is a panic, which play recovers.
 type run struct {
 	t       *testing.T
-	site    *sitetest.Site // its commands are the operator's
-	s3      string         // the URL of the server of buckets
+	site    *sitetest.Site // runs commands as the operator
+	s3      string         // URL of the S3 server
 	random  *rand.Rand
 	history []string
 	tally   map[string]int // how often each fault and operation has taken effect
@@ -32,8 +32,8 @@ type run struct {
 	companies             []company
 	strands               []*strand
 	grants                []*permission
-	breakpoint            *breakpoint // for the next act
-	onlyDevice            string      // set while the holder's other device is busy
+	breakpoint            *breakpoint // applies to the next call of act
+	onlyDevice            string      // the only device to use, while the holder's other device is busy
 }
 
 func (r *run) fail(why reason, format string, args ...any) {
@@ -70,7 +70,7 @@ func (r *run) logf(format string, args ...any) {
 // count tallies a fault or an operation that has taken effect.
 func (r *run) count(kind string) { r.tally[kind]++ }
 
-// report returns the end of each gate's log, the history, and the failure.
+// report returns the last warnings in each gate's server log, the run's history, and the failure.
 func (r *run) report(failed *failure) string {
 	var logs string
 	for _, v := range r.vaults {
@@ -83,10 +83,10 @@ func (r *run) report(failed *failure) string {
 	return fmt.Sprintf("%s\n%s\n\nseed %d: %v", logs, strings.Join(r.history, "\n"), *seed, failed)
 }
 
-// result is what a command has done.
+// result is the outcome of one command.
 type result struct {
-	out, stderr  string // standard output and standard error
-	code         int    // -1 if it was killed
+	out, stderr  string
+	code         int // -1 if it was killed
 	began, ended time.Time
 }
 
@@ -97,7 +97,7 @@ func (res result) err() error {
 	return fmt.Errorf("exit code %d: %s", res.code, res.stderr)
 }
 
-// try runs a command once. who names a wallet directory, and the arguments have no spaces.
+// try runs a command once, with the wallet directory who. No argument may contain a space.
 func (r *run) try(who, format string, args ...any) result {
 	return r.tryWithBreakpoint(nil, who, format, args...)
 }
@@ -123,8 +123,8 @@ func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) 
 	return res
 }
 
-// do repeats a command until it succeeds, and returns its output. A gate refuses for a moment after a change of a
-// record, and after its store has gone back.
+// do retries a command until it succeeds, and returns its output. Retries are needed because a gate briefly rejects requests
+// after a record changes, and after its store is rolled back.
 func (r *run) do(who, format string, args ...any) string {
 	return strings.TrimSpace(r.retry(func() result { return r.try(who, format, args...) }).out)
 }
@@ -132,7 +132,7 @@ func (r *run) do(who, format string, args ...any) string {
 // retry repeats attempt until it succeeds. A usage error fails the run at once.
 func (r *run) retry(attempt func() result) (res result) {
 	r.await(func() error {
-		if res = attempt(); res.code == 2 { // a mistake in the command
+		if res = attempt(); res.code == 2 { // usage error
 			r.must(res.err())
 		}
 		return res.err()

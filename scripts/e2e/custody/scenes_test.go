@@ -56,7 +56,7 @@ func (r *run) scenes() []scene {
 				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name},
 			})
 		}
-		if v.blobs != nil && os.Getenv("DCANN") == "" { // another program has no settable clock
+		if v.blobs != nil && os.Getenv("DCANN") == "" { // a binary given in $DCANN lacks the settableClock patch
 			all = append(all, scene{"the clock jumps at " + v.name, func() { r.jumpClock(v) }, []string{"a clock jump"}})
 		}
 		all = append(all, lose)
@@ -71,7 +71,7 @@ func (r *run) scenes() []scene {
 	return all
 }
 
-// play plays the scenes with a text in their names, in the order of the seed, and judges the end.
+// play runs the scenarios whose names contain only, in an order that the seed determines, and then checks the final state.
 func (r *run) play(only string) (failed *failure) {
 	defer func() {
 		switch p := recover().(type) {
@@ -107,7 +107,7 @@ func (r *run) play(only string) (failed *failure) {
 	return nil
 }
 
-// finish makes the moves that the seed has left out, and judges all files and grants.
+// finish moves a strand from and to each vault, unless the run has already done so. It then checks all files and grants.
 func (r *run) finish() {
 	r.logf("==== the end")
 	for _, v := range r.vaults {
@@ -151,7 +151,7 @@ func (r *run) strandAway(v *vault) *strand {
 	return r.strands[0]
 }
 
-// ensureFileAndGrant gives a strand a file and a live grant, so that each act has something to act on.
+// ensureFileAndGrant makes sure that a strand has a file and a live grant, so that every kind of operation is possible.
 func (r *run) ensureFileAndGrant(s *strand) *strand {
 	if len(s.names()) == 0 {
 		r.put(s)
@@ -187,7 +187,7 @@ func (r *run) kill(victim, act string) {
 	s := r.ensureFileAndGrant(pick(r, r.strands))
 	for struck := false; !struck; {
 		var skip atomic.Int32
-		if act == "move" { // it stores each file and replaces each grant, and has about seven more steps
+		if act == "move" { // a move has a request for each file and each grant, and about seven more
 			skip.Store(r.random.Int32N(int32(len(s.names()) + 9)))
 		}
 
@@ -215,7 +215,7 @@ func (r *run) kill(victim, act string) {
 	r.count("a killed " + victim)
 }
 
-// recoverFromKill starts the dead gates, repeats a revocation without an answer, and finishes or cancels an interrupted move.
+// recoverFromKill restarts killed gates, retries unacknowledged revocations, and finishes or cancels an interrupted move.
 func (r *run) recoverFromKill(s *strand) {
 	for _, v := range r.vaults {
 		r.startGates(v)
@@ -241,7 +241,8 @@ func (r *run) recoverFromKill(s *strand) {
 	r.audit(s)
 }
 
-// writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
+// writeDuringMove pauses a move after it has copied the files, just before it freezes the old folder. Meanwhile the other device
+// and a company write.
 func (r *run) writeDuringMove() {
 	s := r.ensureFileAndGrant(pick(r, r.strands))
 	overwritten := r.putNew(s, small)
@@ -317,8 +318,9 @@ func (r *run) rollBackStore(v *vault) {
 	lose()
 	v.willRollBack = false
 
-	// The companies come first, because the wallet repeats a revocation that it finds lost. A sibling may serve the grant
-	// until the gate that committed the revocation has compared; that is a stated gap. That gate itself never may.
+	// Check the companies' access first, because the wallet resends a revocation that it finds lost. Another gate of the vault
+	// may honour the grant until the gate that committed the revocation has compared its journal with the store: that gap is
+	// documented. The committing gate itself must never honour it.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
 		r.expectRefused(ended, readAfterLoss)
@@ -340,8 +342,9 @@ func (r *run) rollBackStore(v *vault) {
 	}
 }
 
-// moveAway moves a strand from a vault that is going to lose a span. The companies follow at once: a vault that has lost
-// a grant cannot name its successor. One device gives a grant, and the other replaces it.
+// moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other
+// replaces it during the move. The companies switch to the new vault at once, because a vault that has lost a grant cannot point
+// to its successor.
 func (r *run) moveAway(s *strand) {
 	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
 	r.onlyDevice = devices[0]
@@ -357,8 +360,8 @@ func (r *run) moveAway(s *strand) {
 	}
 }
 
-// loseArrival moves a strand in a span that its new vault loses. The files are older than that span, so they must come
-// back from the old vault. Grants would not, so the holder revokes them first.
+// loseArrival moves a strand, and then rolls the new vault back to before the move. The files predate the lost span, so they must
+// be recoverable from the old vault. Grants are not, so the holder revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
@@ -368,7 +371,7 @@ func (r *run) loseArrival() {
 	}
 
 	lose := r.snapshot(ends[1])
-	r.onlyDevice = "laptop" // only a device that has seen the old place knows it
+	r.onlyDevice = "laptop" // only a device that has seen the old folder can return to it
 	r.move(s, ends[1])
 	lose()
 	r.startGates(ends[1])
@@ -380,7 +383,7 @@ func (r *run) loseArrival() {
 	r.count("a strand back at its old place")
 }
 
-// snapshot notes the state of a vault's store, and returns the function that takes the store back to it.
+// snapshot saves the state of a vault's store, and returns a function that rolls the store back to it.
 func (r *run) snapshot(v *vault) (lose func()) {
 	if v.pair != nil {
 		r.logf("LAG: the standby gets nothing more")
@@ -406,7 +409,8 @@ func (r *run) snapshot(v *vault) (lose func()) {
 	}
 }
 
-// corruptBlobs damages small and large files in each way. The holder learns their names, and stores them again or deletes them.
+// corruptBlobs applies each kind of corruption to small and large files. The wallet must report the damaged files by name, and
+// the holder then uploads them again or deletes them.
 func (r *run) corruptBlobs(v *vault) {
 	s := r.strandAt(v)
 	var names []string
@@ -426,7 +430,8 @@ func (r *run) corruptBlobs(v *vault) {
 	}
 }
 
-// moveDamaged moves a strand with a damaged file that nobody has read yet. The move must name it, and the holder abandons it.
+// moveDamaged moves a strand with a damaged file that has not been read yet. The move must fail and name the file, and the holder
+// then finishes it with --abandon.
 func (r *run) moveDamaged() {
 	s := r.ensureFileAndGrant(r.strandAt(pick(r, []*vault{r.own, r.database})))
 	name := r.putNew(s, r.anySize())

@@ -22,16 +22,17 @@ import (
 type vault struct {
 	name, id     string
 	gates        []*gate
-	blobs        blobs             // nil with an upstream
+	blobs        blobs             // nil if an upstream server stores the files
 	pair         *storagetest.Pair // nil unless the store is PostgreSQL
 	lost         []span            // periods of lost writes that the wallet has warned of
-	willRollBack bool              // its store is going to lose what it gets now
+	willRollBack bool              // writes that its store accepts now will be rolled back
 
 	serving    atomic.Pointer[gate]
 	breakpoint atomic.Pointer[breakpoint]
 }
 
-// gate is a process. Its journal is outside its data directory, so a snapshot does not take that back.
+// gate is one gate process. Its revocation journal is outside its data directory, so restoring a snapshot does not roll the
+// journal back.
 type gate struct {
 	name, address string
 	process       *sitetest.Process
@@ -50,10 +51,10 @@ func newRun(t *testing.T, program, bucket string) *run {
 	return &run{t: t, site: s, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 }
 
-// open starts the registry and the vaults, and makes the companies and the person.
+// open starts the registry and the vaults, and creates the companies and the holder.
 func (r *run) open() {
 	r.site.DevNode()
-	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // each move counts
+	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // moves use quota
 	r.do("operator", "policy submit --admin unix:registry/admin.sock policy.jwt")
 
 	for _, name := range []string{"shop", "bank"} {
@@ -83,7 +84,7 @@ func (r *run) open() {
 	r.do("phone", "wallet recover --keep-keys --yes --undo none sheet.txt")
 }
 
-// register makes an active organisation, whose sign key is in NAME-sign.pem.
+// register creates an active organisation, whose signing key is in NAME-sign.pem.
 func (r *run) register(name, flags string) (id string) {
 	return r.site.With("DCANN_RETRY="+testkit.Patience.String()).Register(name, "--name %s --proof-wait 0 %s", name, flags)
 }
@@ -126,10 +127,10 @@ func (r *run) stopGate(g *gate, how os.Signal) {
 	r.logf("STOP %s: %v", g.name, how)
 }
 
-// client keeps no connections, since their servers die.
+// client does not reuse connections, because the run kills servers.
 var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
 
-// get returns an error unless the URL answers with 200.
+// get returns an error unless the URL responds with status 200.
 func get(url string) error {
 	status, body, err := ask(url, "")
 	if err == nil && status != http.StatusOK {
@@ -138,7 +139,7 @@ func get(url string) error {
 	return err
 }
 
-// ask sends a GET, with a bearer token unless that is empty.
+// getWithToken sends a GET request, with a bearer token unless token is empty.
 func ask(url, token string) (status int, body []byte, _ error) {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
 // match the pattern cause, calls repair, and expects the node to work again.
 
-// readOnlyState lets a single node create no file in the directory of its state.
+// readOnlyState remounts the state directory of a single node read-only, so that the node can create no file in it.
 func readOnlyState(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()
@@ -68,7 +68,7 @@ func expiredCertificate(t *testing.T) fault {
 	authority, err := peer.LoadAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
 	storagetest.Must(t, err)
 
-	// A node loads only a valid certificate, so issue short-lived ones until it has taken one.
+	// A node loads only a valid certificate, so issue short-lived ones until it has loaded one.
 	f.inject = func() {
 		testkit.Until(t, func() error {
 			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)
@@ -87,7 +87,7 @@ func expiredCertificate(t *testing.T) fault {
 	return f
 }
 
-// startTwoNodes starts a registry of n1 and n2, and returns the process of n2. The fault's works and health ask n1.
+// startTwoNodes starts a registry of n1 and n2. It returns a fault whose works and health functions query n1, and n2's process.
 func (s *site) startTwoNodes() (fault, *sitetest.Process) {
 	s.registry = testkit.Address(s.T)
 	peer1 := testkit.Address(s.T)
@@ -117,8 +117,8 @@ func (s *site) createPassport(address string) error {
 	return err
 }
 
-// nodeHealth returns a line each for /readyz, a client's write and cluster status. It fails the test if public answers reveal the
-// node's directory, or one of the private texts.
+// nodeHealth returns one line each for /readyz, a client's write and cluster status. It fails the test if a public response
+// reveals the node's directory, or any of the private strings.
 func (s *site) nodeHealth(address, statusFlags string, private ...string) string {
 	oneLine := func(v any) string { return strings.Join(strings.Fields(fmt.Sprint(v)), " ") }
 

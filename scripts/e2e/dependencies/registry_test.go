@@ -49,7 +49,7 @@ func restoredRegistry(t *testing.T) fault {
 	return f
 }
 
-// expectTrustFileError checks that the gate names its own trust file to a person who has the right one.
+// expectTrustFileError checks that a holder with the correct trust file gets an error that blames the gate's trust file.
 func (s *site) expectTrustFileError(trust string) {
 	customer := newSite(s.T)
 	customer.Save("trust.txt", trust)
@@ -60,7 +60,7 @@ func (s *site) expectTrustFileError(trust string) {
 		"vault add notes --class Interest --provider %s --yes --retry 0", s.provider)
 }
 
-// wrongDNSAnswer leaves a registry's name on a proxy that has lost its node, and that keeps its connections open. The repair
+// wrongDNSAnswer points the registry's DNS name at a proxy that has lost its backend, but keeps its connections open. The repair
 // only adds a working address to the name.
 func wrongDNSAnswer(t *testing.T) fault {
 	s := newSite(t)
@@ -84,7 +84,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 			if err := expect("200 ", lookUp()); err != nil {
 				return err
 			}
-			return expect(`200 ok\s*$`, readyz(address)) // so the answer was not a stale one
+			return expect(`200 ok\s*$`, readyz(address)) // shows that the response was not stale
 		},
 		inject: func() { backendDown.Store(true) },
 		health: func() string {
@@ -99,7 +99,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 	}
 }
 
-// startProxy passes requests on to the registry, or answers 503 while backendDown is set.
+// startProxy forwards requests to the registry, or responds with 503 while backendDown is set.
 func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 	listener, err := net.Listen("tcp", address)
 	s.Must(err)

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// site has the servers of one row.
+// site holds the servers of one test case.
 type site struct {
 	*sitetest.Site
-	registry string // host:port, after startRegistry
-	provider string // after startGate
+	registry string // host:port, set by startRegistry
+	provider string // set by startGate
 }
 
 func newSite(t testing.TB) *site {
@@ -74,7 +74,7 @@ func (s *site) startGate(flags string) fault {
 
 var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
 
-// get returns the status and the body of an answer, or the error.
+// get returns the response's status and body, or the error text.
 func get(url string) string {
 	answer, body, err := probe.Read(client.Get(url))
 	if err != nil {

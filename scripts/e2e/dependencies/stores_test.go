@@ -12,7 +12,7 @@ import (
 // Each function here sets up one row of the table in table_test.go. That test calls inject, expects the gate's health to
 // match the pattern cause, calls repair, and expects the gate to work again.
 
-// readOnlyDatabase does what a managed PostgreSQL does when its disk is nearly full.
+// readOnlyDatabase makes the database read-only, as a managed PostgreSQL does when its disk is nearly full.
 func readOnlyDatabase(t *testing.T) fault {
 	database := storagetest.Postgres(t)(t)
 	s := newSite(t)

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 	e2e.Main(m)
 }
 
-// reactionLimit is how long a server may take to name a cause, and to work again.
+// reactionLimit is how long a server may take to report a fault's cause, and to recover after the repair.
 const reactionLimit = 30 * time.Second
 
 // table has a row for each kind of dependency. A row's function starts the servers.
@@ -39,14 +39,14 @@ var table = []struct {
 
 // fault is one way to break a dependency of running servers.
 type fault struct {
-	works  func() error  // does a user's job, and checks that health reports nothing
+	works  func() error  // performs a user's task, and checks that the server reports no problem
 	inject func()        // breaks the dependency
-	health func() string // what the operator sees
+	health func() string // returns the health report that the operator sees
 	cause  string        // a regular expression that health must match during the fault, and only then
-	repair func()        // mends or replaces the dependency, and restarts no server that depends on it
+	repair func()        // fixes or replaces the dependency, without restarting a dependent server
 }
 
-// The rows run one after the other, since some change the environment or the machine's resolver.
+// The cases run sequentially, since some change the environment or the DNS resolver.
 func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	testkit.NeedRoot(t)
@@ -55,7 +55,7 @@ func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
 	}
 }
 
-// check injects the fault and repairs it. The servers must name the cause, and then work again, each within the limit.
+// check injects the fault and repairs it. The servers must report the cause, and then work again, each within reactionLimit.
 func (f fault) check(t *testing.T) {
 	cause := regexp.MustCompile(f.cause)
 	healthy := func() error {

@@ -21,11 +21,11 @@ func writeYAML(t *testing.T, path string, v object) {
 	check(t, os.WriteFile(path, text, 0o600))
 }
 
-// TestAlertsFire runs the cases of testdata/alerts.yaml through promtool: in minute At, an alert must fire for each of its
-// Fires and for none of its Quiet. Each alert gets its own files, or promtool would evaluate all rules every time.
+// TestAlertsFire runs the cases of testdata/alerts.yaml through promtool. At minute At, an alert must fire for every input in
+// Fires, and for none in Quiet. Each alert gets its own files, or promtool would evaluate all rules every time.
 func TestAlertsFire(t *testing.T) {
 	needTools(t, "promtool")
-	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // and the rules that it names
+	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // also checks the rule files that it names
 	dir, all, command := t.TempDir(), readCases(t), []string{"promtool", "test", "rules"}
 	for _, r := range readRules(t) {
 		var tests []object

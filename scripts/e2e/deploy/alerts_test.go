@@ -1,4 +1,4 @@
-// Package deploy_test holds the files of docs/deploy against the tools that read them, and against the real programs.
+// Package deploy_test checks the files of docs/deploy with the tools that read them, and against the real servers.
 package deploy_test
 
 import (
@@ -18,7 +18,7 @@ const (
 	files = top + "/docs/deploy/"
 )
 
-// ports has the port at which testdata/programs.sh has each program answer /metrics.
+// ports maps each server to the port on which testdata/programs.sh has it serve /metrics.
 var ports = map[string]int{"registry": 7400, "resolver": 7401, "wallet": 7402, "gate": 7403, "witness": 7404, "auditor": 7405,
 	"keeper": 7406, "attestor": 7407, "coalition": 7408, "connector": 7409}
 
@@ -51,7 +51,7 @@ func readRules(t *testing.T) (all []rule) {
 	return all
 }
 
-// cases are those of one alert in testdata/alerts.yaml.
+// cases holds the test cases of one alert in testdata/alerts.yaml.
 type cases struct {
 	At           int
 	Fires, Quiet []string
@@ -62,7 +62,7 @@ func readCases(t *testing.T) (all map[string]cases) {
 	return all
 }
 
-// Every alert in rules.yaml needs a section in the runbook, a summary, a severity, and test cases of both kinds.
+// Every alert in rules.yaml needs a runbook section, a summary, a severity, and both a firing and a quiet test case.
 func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 	var sections []string
 	for _, heading := range regexp.MustCompile(`(?m)^##+ (.*)$`).FindAllStringSubmatch(read(t, top+"/docs/runbook.md"), -1) {
@@ -88,7 +88,7 @@ func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 // The release has one example configuration for each kind of server. prometheus.yaml must have a job for each.
 func TestPrometheusWatchesEveryServer(t *testing.T) {
 	testkit.Long(t)
-	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each unit
+	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each systemd unit
 	check(t, err)
 	if len(examples) != len(ports) {
 		t.Fatalf("the examples are %v: expected one for each of %d servers", examples, len(ports))

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// awaitSeries waits until a query returns so many series.
+// awaitSeries waits until the query returns exactly count series.
 func (p prometheus) awaitSeries(t *testing.T, count int, expr string) {
 	t.Helper()
 	until(t, func() error {
@@ -26,7 +26,7 @@ func (p prometheus) awaitSeries(t *testing.T, count int, expr string) {
 	})
 }
 
-// A real Prometheus evaluates the shipped rules for three real nodes. ALERTS includes alerts that still wait out their "for".
+// A real Prometheus evaluates the shipped rules for three real nodes. ALERTS includes alerts that are still pending.
 func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
 	testkit.Long(t)
 	needTools(t, "prometheus")
@@ -47,7 +47,7 @@ func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
 	nodes := []*proc.Process{serve("n1"), serve("n2"), serve("n3")}
 	p := startPrometheus(t, dir, testkit.Loopback(), []object{{"job_name": "dcann", "static_configs": []object{{"targets": targets}}}})
 
-	// The known alert about witnesses shows that the rules have been evaluated.
+	// DcannNoWitnesses is expected, and shows that the rules have been evaluated.
 	const unexpected = `ALERTS{alertname=~"DcannWarning|DcannSplitBrain|DcannCertificateExpires"}`
 	p.awaitSeries(t, 3, "dcann_node_ready == 1")
 	p.awaitSeries(t, 1, `count(ALERTS{alertname="DcannNoWitnesses"})`)
@@ -59,7 +59,7 @@ func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
 	dcann("cluster renew --dir D n1")
 	p.awaitSeries(t, 0, unexpected)
 
-	// n3 is recovered, and its settings no longer list the others. Then those return.
+	// Split the registry: recover n3 alone, drop the other nodes from its configuration, and then restart them.
 	for _, node := range nodes {
 		node.Stop(os.Kill)
 	}

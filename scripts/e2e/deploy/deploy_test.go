@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// bin is the directory of the real program. Every user may run it.
+// bin is the directory of the dcann binary. Every user may run it.
 var bin string
 
 func TestMain(m *testing.M) {
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// build puts the program into bin: the one that DCANN names, or else that of this tree.
+// build puts the dcann binary into bin. It copies $DCANN if that is set, and otherwise builds this tree.
 var build = sync.OnceValue(func() error {
 	path := filepath.Join(bin, "dcann")
 	if program := os.Getenv("DCANN"); program != "" {
@@ -67,7 +67,7 @@ func run(t *testing.T, dir string, args ...string) string {
 	return out
 }
 
-// start runs a server, which must last until the test ends.
+// start starts a server, and fails the test if the server exits before the test ends.
 func start(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	p := proc.Start(t, cmd)

@@ -23,13 +23,13 @@ import (
 // prometheus is the URL of a Prometheus.
 type prometheus string
 
-// watchPrograms starts all programs, and a Prometheus with the rules that watches them.
+// watchPrograms starts one server of each kind, and a Prometheus that scrapes them and evaluates the shipped rules.
 func watchPrograms(t *testing.T) prometheus {
 	check(t, build())
 	dir, host := shortTempDir(t), testkit.Loopback()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
-	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
+	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // the test performs no login
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
@@ -97,7 +97,7 @@ func (p prometheus) expectNone(expr string) error {
 	return err
 }
 
-// These patterns pick the parts of a PromQL expression apart. shown finds the labels in a summary or a legend.
+// These patterns extract the parts of a PromQL expression. shown matches the labels used in a summary or a legend.
 var (
 	selector = regexp.MustCompile(`\b(up|(?:dcann|process|go)_\w+)\b(?:\{([^}]*)\})?`)
 	matcher  = regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`)
@@ -106,8 +106,8 @@ var (
 	status   = regexp.MustCompile(`^[1-5]\d\d$`)
 )
 
-// fits returns an error if an expression, or the text that shows its result, names a metric, a label or a value that no
-// program has. A value that only a failure produces must be in the help of its metric, or in the gate's description.
+// fits returns an error if expr, or the text that displays its result, uses a metric, label or label value that no server
+// exports. A value that appears only after a failure must be in its metric's help text, or in gateAPI, the gate's OpenAPI file.
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 
@@ -136,7 +136,7 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 		}
 	}
 
-	// Each label that is grouped by or shown must belong to one of those metrics.
+	// Each label that is used in a grouping or displayed must belong to one of the selected metrics.
 	for _, list := range slices.Concat(grouping.FindAllStringSubmatch(expr, -1), shown.FindAllStringSubmatch(text, -1)) {
 		for label := range strings.SplitSeq(list[1], ", ") {
 			if !has[label] {
@@ -156,7 +156,7 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 	return nil
 }
 
-// variables has values for those of the dashboard.
+// variables substitutes values for the dashboard's variables.
 var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__rate_interval", "1m")
 
 // A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that
@@ -205,7 +205,8 @@ func TestQueriesFitThePrograms(t *testing.T) {
 		}
 		return errors.Join(errs...)
 	})
-	// No page is even pending for programs that are well. The machine's own disk may be slow or nearly full.
+	// With healthy servers, no paging alert may even be pending. Disk alerts are exempt: the machine's disk may be slow or nearly
+	// full.
 	until(t, func() error {
 		return p.expectNone(`ALERTS{severity="page",alertname!~"DcannDisk(FillsUp|Slow)|DcannFlushFails"}`)
 	})

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A node backs up to MinIO, a rehearsal with a second key writes its metrics, and Prometheus reads them from a node exporter.
+// A node backs up to MinIO, a test restore with a second key writes its metrics, and Prometheus reads them from a node exporter.
 // The test is not parallel, because the bucket's credentials are in the environment.
 func TestRehearsalAlertFires(t *testing.T) {
 	testkit.Long(t)
@@ -51,7 +51,7 @@ func TestRehearsalAlertFires(t *testing.T) {
 
 	p := startPrometheus(t, dir, host, []object{startExporter(t, dir, host)})
 	const firing = `ALERTS{alertname="DcannRehearsalFails",alertstate="firing",server="registry"}`
-	rehearse := func(maxAge string) error {
+	testRestore := func(maxAge string) error {
 		_, err := try(dir, strings.Fields("dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended "+
 			"--trust xa/trust.txt --metrics-file rehearsal.prom --max-age "+maxAge)...)
 		if _, left := os.Stat(filepath.Join(dir, "scratch")); left == nil {
@@ -70,25 +70,25 @@ func TestRehearsalAlertFires(t *testing.T) {
 		t.Helper()
 		dcann("passport create --rotation holder.pem --proof-wait 0 --registry http://" + host + ":7400")
 		dcann("backup --changes --config " + config)
-		check(t, rehearse("1h"))
+		check(t, testRestore("1h"))
 		until(t, func() error { return p.expectNone("absent(dcann_rehearsal_success == 1) or " + firing) })
 	}
 
 	backup := dcann("backup --config " + config)
 	expectQuiet()
 
-	// The bucket gets no more change files.
+	// Simulate stopped backups: no new change file reaches the bucket.
 	stopped := time.Now()
 	until(t, testkit.Condition("the last change file is too old", func() bool { return time.Since(stopped) > 2*time.Second }))
-	expectAlert(rehearse("2s"), "backup timers run")
+	expectAlert(testRestore("2s"), "backup timers run")
 	expectQuiet()
 
-	// The only full backup no longer restores.
+	// Corrupt the only full backup.
 	client, err := s3.Connect(s3.Options{Endpoint: endpoint})
 	check(t, err)
 	const garbage = "garbage"
 	_, err = client.Client.PutObject(t.Context(), "vault", strings.TrimPrefix(backup, "s3://vault/"), strings.NewReader(garbage),
 		int64(len(garbage)), minio.PutObjectOptions{})
 	check(t, err)
-	expectAlert(rehearse("1h"), "No other backup")
+	expectAlert(testRestore("1h"), "No other backup")
 }

@@ -11,20 +11,21 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// shortRefresh lets answers expire between rounds. With less, a batch on a busy machine would discard prefetched proofs.
+// shortRefresh lets cached results expire between rounds. With a shorter interval, a batch on a busy machine would discard
+// prefetched proofs.
 const shortRefresh = 5 * time.Second
 
-// A reprover is a resolver that has proved all its passports before.
+// A reprover is a resolver that has already verified all its passports once.
 type reprover struct {
 	*bench
 	resolver *distance.Server
 
 	listed, single      []registry.ID
-	wide                []*distance.Person // with the most strands
+	wide                []*distance.Person // passports with the maximum number of strands
 	batch, singly, most costs
 }
 
-// compareProvingAgain has two programs take turns at proving records whose cached answers have expired.
+// compareProvingAgain measures the cost of verifying records whose cached results have expired, alternating between two binaries.
 func compareProvingAgain(ourWorld, theirWorld *bench) {
 	ours, theirs := newReprover(ourWorld), newReprover(theirWorld)
 	turns := []*reprover{ours, theirs}

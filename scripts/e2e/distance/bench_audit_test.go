@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// firstAudits times dcann audit --once with an empty directory, from its start to its end. Its reference has no distance.
+// firstAudits times dcann audit --once, starting from an empty directory. The baseline is the same audit at the node's own site.
 func (b *bench) firstAudits() {
 	b.country.Fill(b.passports, 0)
 	b.WriteFile("trust.txt", b.company.Run("zone trust %s"+distance.ZoneFlags, b.country.Code)+"\n")

@@ -11,7 +11,8 @@ import (
 
 const dataClass = "PurchasesAndSpendingHabit"
 
-// commands times two commands of each program by turns. Each has a wallet directory in which it has run before.
+// commands times dcann resolve and dcann grant approve, alternating between two binaries. Each has a wallet directory that it has
+// used before.
 func (b *bench) commands() {
 	ids := b.country.Fill(b.batchSize(), 2)
 	holders := []*distance.Site{b.Site("holder"), b.Site("other-holder")}
@@ -57,7 +58,7 @@ func (b *bench) commands() {
 		fmt.Sprintf("%.1f s against %.1f s", median(ours), median(theirs)))
 }
 
-// byTurns measures at both sites in each round.
+// byTurns calls measureAt for each of two sites in every round, and returns the two series.
 func (b *bench) byTurns(sites []*distance.Site, measureAt func(*distance.Site) float64) (ours, theirs []float64) {
 	for range b.rounds {
 		ours = append(ours, measureAt(sites[0]))
@@ -70,7 +71,7 @@ func (b *bench) asHolder(site *distance.Site, format string, args ...any) {
 	site.Run("%s --registry %s"+distance.ZoneFlags, fmt.Sprintf(format, args...), b.country.URL())
 }
 
-// registerShop registers a company that may ask for dataClass. It runs at the registry's site, since it is not measured.
+// registerShop registers a company that may request dataClass. It runs at the registry's site, since it is not measured.
 func (b *bench) registerShop() registry.ID {
 	site := b.country.Site
 	site.Run("key new --out shop.pem")

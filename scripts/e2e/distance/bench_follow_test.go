@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	changeRate = 50 // a second, in a country that is followed
+	changeRate = 50 // writes per second in a followed country
 	megabyte   = 1e6
 )
 
@@ -24,7 +24,7 @@ func (b *bench) startFollower(site *distance.Site) *distance.Server {
 	return follower
 }
 
-// followedChanges measures how long a cached answer outlives the publication of a change.
+// followedChanges measures how long a following resolver keeps serving a cached result after a change is published.
 func (b *bench) followedChanges() {
 	follower := b.startFollower(b.company)
 	stop := b.country.KeepBusy(changeRate)
@@ -53,18 +53,19 @@ func (b *bench) followedChanges() {
 		fmt.Sprintf("%.1f s; %.1f s", median(removals), median(suspensions)))
 }
 
-// A company has a resolver, and watches its customers there.
+// A company runs dcann watch for its customers against its own resolver.
 type company struct {
 	resolver  *distance.Server
 	customers []registry.ID
-	list      string // the file with the customers
+	list      string // the file that lists the customers
 }
 
 func (c company) tryRound() (changes string, _ error) {
 	return c.resolver.Site.Try("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
 }
 
-// followedCache fills the caches of three resolvers, leaves them alone, and then asks again. Two of them follow the country.
+// followedCache fills the caches of three resolvers, leaves them idle, and then queries them again. Two of them follow the
+// country's log.
 func (b *bench) followedCache() {
 	changing := b.country.NewPeople(max(1, b.passports/1000), b.country.Vault)
 	unchanged := b.passports - len(changing)
@@ -86,7 +87,7 @@ func (b *bench) followedCache() {
 	b.watchRound(large, plain, changing)
 }
 
-// fillCaches runs the first round of each watch. It is not measured, so it runs without the delay.
+// fillCaches runs the first round of each company's dcann watch. It is not measured, so it runs without network delay.
 func (b *bench) fillCaches(companies ...company) {
 	log.Println("    filling the caches")
 	b.SetLines(distance.Line{})
@@ -105,7 +106,7 @@ func (b *bench) fillCaches(companies ...company) {
 	}
 }
 
-// watch runs one round. It returns the number of changed customers, and the traffic between resolver and registry.
+// watch runs one round of dcann watch. It returns the number of changed customers, and the traffic between resolver and registry.
 func (b *bench) watch(c company) (changed int, megabytes float64) {
 	before := b.megabytes(c)
 	out, err := c.tryRound()
@@ -118,7 +119,7 @@ func (b *bench) megabytes(c company) float64 {
 	return float64(c.resolver.Site.Traffic(b.country.Site)) / megabyte
 }
 
-// idleCosts measures the resolvers side by side, while nobody asks them.
+// idleCosts measures the traffic and CPU time of the resolvers while they receive no requests.
 func (b *bench) idleCosts(companies ...company) {
 	log.Println("    idle for", b.idle)
 	var traffic, processor []float64
@@ -145,9 +146,10 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", median(times)))
 }
 
-// watchRound changes some customers, and measures the next round. A whole round of the plain resolver would take minutes.
+// watchRound changes some customers, and measures the next round of dcann watch. The plain resolver has only a sample of the
+// customers, because a full round would take it minutes.
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
-	// Once the resolver shows the last change, it has read the others too. That one is no customer's.
+	// Change a passport that is not a customer last. Once the resolver shows that change, it has read all earlier ones too.
 	last := b.country.NewPeople(1, b.country.Vault)[0]
 	b.Must(following.resolver.Shows(last))
 	for _, p := range changing {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// uncachedLookups compares a resolver's lookups with those that go straight to the node, from the same site.
+// uncachedLookups compares lookups through a resolver with direct requests to the node, from the same site.
 func (b *bench) uncachedLookups() {
 	perRound := int(distance.LookupRate * b.duration.Seconds())
 	ids := b.country.Fill(b.rounds*perRound, b.rounds*perRound)
@@ -26,7 +26,7 @@ func (b *bench) uncachedLookups() {
 		_, err := b.company.Get(b.country.URL() + wire.RecordPath(id))
 		b.Must(err)
 	}
-	b.timeEach(ids[:perRound], askNode) // opens the reference's connections
+	b.timeEach(ids[:perRound], askNode) // opens the baseline's connections
 
 	var verified, unverified, ratios []float64
 	var failures []error
@@ -46,7 +46,7 @@ func (b *bench) uncachedLookups() {
 		fmt.Sprintf("%.0f ms against %.0f ms; p99 %.0f ms", median(verified), median(unverified), p99(verified)))
 }
 
-// timeEach asks for each passport at distance.LookupRate, and returns the milliseconds of each.
+// timeEach calls ask for each passport at distance.LookupRate, and returns the latencies in milliseconds.
 func (b *bench) timeEach(ids []registry.ID, ask func(registry.ID)) []float64 {
 	times := make([]float64, len(ids))
 	b.AtRate(distance.LookupRate, len(ids), func(i int) {
@@ -57,8 +57,8 @@ func (b *bench) timeEach(ids []registry.ID, ask func(registry.ID)) []float64 {
 
 func p99(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)*99/100] }
 
-// firstLookups times a new resolver's first lookup, and its next one after a quiet minute. Each round has its own resolver.
-// The rounds overlap, so that they share the minute.
+// firstLookups times a new resolver's first lookup, and its next one after an idle minute. Each round has its own resolver. The
+// rounds overlap, so that their idle minutes run concurrently.
 func (b *bench) firstLookups() {
 	const stagger = 3 * time.Second
 	ids := b.country.Fill(b.batchSize()+2*b.rounds, 2*b.rounds)
@@ -87,7 +87,7 @@ func (b *bench) firstLookups() {
 		fmt.Sprintf("%.2f s, at most %.2f s; %d tries failed", median(quiet), slices.Max(quiet), quietFailed.Load()))
 }
 
-// untilAnswered repeats a lookup until it succeeds. It counts the failures, and returns the seconds.
+// untilAnswered retries a lookup until it succeeds, and returns the elapsed seconds. It counts the failures in failed.
 func (b *bench) untilAnswered(resolver *distance.Server, id registry.ID, failed *atomic.Int64) float64 {
 	return seconds(func() {
 		b.Await("an answer", func() error {

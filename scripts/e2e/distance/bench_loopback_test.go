@@ -15,11 +15,11 @@ import (
 
 // costs has one value for each round.
 type costs struct {
-	micros []float64 // processor time for each passport
-	memory []float64 // the resolver's peak, in MiB
+	micros []float64 // CPU time per passport, in µs
+	memory []float64 // the resolver's peak memory, in MiB
 }
 
-// contender is the world of one program.
+// contender is the world and the results of one of the two compared binaries.
 type contender struct {
 	*bench
 	ids           []registry.ID
@@ -30,7 +30,8 @@ func newContender(b *bench) *contender {
 	return &contender{bench: b, ids: b.country.Fill(b.batchSize(), b.batchSize())}
 }
 
-// compareLookups has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
+// compareLookups measures lookup costs, alternating between two binaries. Each runs its own idle registry, and a resolver at the
+// node's site.
 func compareLookups(ourWorld, theirWorld *bench) {
 	ours, theirs := newContender(ourWorld), newContender(theirWorld)
 	for range ours.rounds {
@@ -47,14 +48,14 @@ func (c *contender) round() {
 
 	c.addCosts(&c.batch, resolver, func() int { return c.resolveInBatches(resolver, c.ids) })
 
-	for _, id := range c.ids { // a second lookup brings an answer from the disk into memory
+	for _, id := range c.ids { // a second lookup loads the result from the disk cache into memory
 		c.Must(resolver.LookUpWhole(id))
 	}
 	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
 	resolver.Shutdown()
 }
 
-// resolveInBatches wants a whole answer for each passport, and returns their number.
+// resolveInBatches resolves ids in batches, and returns their number. It fails unless each result is complete.
 func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) int {
 	for batch := range slices.Chunk(ids, wire.MaxResolve) {
 		if failures := resolver.Batch(batch); len(failures) > 0 {
@@ -64,7 +65,7 @@ func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) i
 	return len(ids)
 }
 
-// addCosts measures work, which returns how many passports it has looked up. The node's processor time counts too.
+// addCosts runs work, which returns how many passports it looked up, and appends its costs. The CPU time includes the node's.
 func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) {
 	node := b.country.Nodes[0]
 	before := b.processorSeconds(resolver, node)
@@ -75,7 +76,7 @@ func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) 
 	to.memory = append(to.memory, b.peakMiB(resolver))
 }
 
-// cachedLookups asks as fast as the resolver answers, and returns how often.
+// cachedLookups sends lookups as fast as the resolver responds, and returns their number.
 func (c *contender) cachedLookups(resolver *distance.Server) int {
 	const connections = 32
 	end := time.Now().Add(c.duration)

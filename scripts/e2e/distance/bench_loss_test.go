@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// lossyLines measures lookups and batches over bad lines, with each kind of congestion control. Each has a new resolver.
+// lossyLinks measures lookups and batches over lossy and slow links, with each congestion control algorithm. Each measurement
+// uses a new resolver.
 func (b *bench) lossyLines() {
 	lookups := int(distance.LookupRate*b.duration.Seconds()) * b.rounds
 	count := max(distance.QuietIDs+lookups, b.batchSize())
@@ -43,7 +44,7 @@ func (b *bench) lossyLines() {
 	}
 }
 
-// connectedResolver returns a new resolver that has made its first contact over a clean line.
+// connectedResolver returns a new resolver that has already contacted the country over a lossless link.
 func (b *bench) connectedResolver() *distance.Server {
 	b.company.SetLines(distance.Clean)
 	resolver := b.company.StartResolver("")
@@ -51,22 +52,22 @@ func (b *bench) connectedResolver() *distance.Server {
 	return resolver
 }
 
-func (b *bench) lookUpOver(line distance.Line, ids []registry.ID) distance.Lookups {
+func (b *bench) lookUpOver(link distance.Line, ids []registry.ID) distance.Lookups {
 	resolver := b.connectedResolver()
 	defer resolver.Shutdown()
 
-	b.company.SetLines(line)
+	b.company.SetLines(link)
 	lookups := resolver.LookUpAtRate(distance.LookupRate, ids)
 	logFirst(lookups.Failures)
 	return lookups
 }
 
-// batchOver returns how many passports have got their endpoint, and the seconds.
-func (b *bench) batchOver(line distance.Line, ids []registry.ID) (answered int, took float64) {
+// batchOver resolves a batch over the given link. It returns the number of results with an endpoint, and the elapsed seconds.
+func (b *bench) batchOver(link distance.Line, ids []registry.ID) (answered int, took float64) {
 	resolver := b.connectedResolver()
 	defer resolver.Shutdown()
 
-	b.company.SetLines(line)
+	b.company.SetLines(link)
 	var failures []error
 	took = seconds(func() { failures = resolver.Batch(ids) })
 	logFirst(failures)

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// losslessCosts has the resolvers of two programs take turns at one busy registry, over a line that loses nothing.
+// losslessCosts compares the resolvers of two binaries, which alternately query one busy registry over a lossless link.
 func (b *bench) losslessCosts() {
-	lookups := 5 * int(distance.LookupRate*b.duration.Seconds()) // they include the handshakes of all connections
+	lookups := 5 * int(distance.LookupRate*b.duration.Seconds()) // the first lookups include the connections' handshakes
 	ids := b.country.Fill(b.batchSize()+lookups, b.batchSize()+lookups)
 	batch := ids[:b.batchSize()]
 	single := ids[len(batch):]
@@ -41,7 +41,7 @@ func (b *bench) losslessCosts() {
 	reportLossless(fmt.Sprintf("a cold batch of %d", len(batch)), batchTimes, batchCosts)
 }
 
-// costsAt measures a new resolver's work on these passports.
+// costsAt starts a new resolver at site, and records the costs of calling work with it.
 func (b *bench) costsAt(site *distance.Site, to *costs, ids []registry.ID, work func(*distance.Server) []error) {
 	resolver := site.StartResolver("")
 	resolver.Connect(b.country)

@@ -15,17 +15,17 @@ import (
 
 const (
 	followers           = 100
-	checkpointsPerRound = 20 // five rounds ask for more proofs than a node's cache holds
+	checkpointsPerRound = 20 // five rounds then request more proofs than a node's cache holds
 )
 
-// A polledNode has one value for each checkpoint.
+// A polledNode holds one binary's polling measurements, with one value per checkpoint.
 type polledNode struct {
 	*bench
 	sizes           []int64
 	withProof, idle []float64 // the node's CPU time for one poll, in µs
 }
 
-// comparePolls sends the requests of followers to both programs' nodes by turns.
+// comparePolls measures the cost of followers' polls, alternating between the nodes of two binaries.
 func comparePolls(ourWorld, theirWorld *bench) {
 	ours, theirs := &polledNode{bench: ourWorld}, &polledNode{bench: theirWorld}
 	for range 2 {
@@ -45,7 +45,7 @@ func comparePolls(ourWorld, theirWorld *bench) {
 		fmt.Sprintf("%s; the other dcann: %.2f, %s", details(ours), medianRatio(theirs.withProof, theirs.idle), details(theirs)))
 }
 
-// publish has the log grow by some entries, and notes the size of its new checkpoint.
+// publish appends a few entries to the log, and records the size of the new checkpoint.
 func (n *polledNode) publish() {
 	n.country.NewPeople(5, n.country.Vault)
 	note, err := n.country.Site.Get(n.country.Nodes[0].URL + wire.PathCheckpoint)
@@ -55,8 +55,8 @@ func (n *polledNode) publish() {
 	n.sizes = append(n.sizes, checkpoint.Size)
 }
 
-// measure has each follower poll twice after a new checkpoint. A busy log has two checkpoints for each poll, so half of the
-// followers have missed one.
+// measure publishes a checkpoint, and has each follower poll twice: once while behind, and once when up to date. A busy log
+// publishes two checkpoints per poll interval, so half of the followers have missed one.
 func (n *polledNode) measure() {
 	n.publish()
 	last := len(n.sizes) - 1
@@ -64,7 +64,7 @@ func (n *polledNode) measure() {
 	n.idle = append(n.idle, n.pollCost(n.sizes[last:], false))
 }
 
-// pollCost has the followers poll, each with one of these sizes.
+// pollCost sends one poll per follower, each with one of the known log sizes, and returns the node's CPU time per poll.
 func (n *polledNode) pollCost(known []int64, wantProof bool) (micros float64) {
 	node := n.country.Nodes[0]
 	url := fmt.Sprintf("%s%s%x%s", node.URL, wire.PathSubjects, merkle.ZoneKey(), wire.SuffixBundle)

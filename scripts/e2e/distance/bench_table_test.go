@@ -14,11 +14,12 @@ import (
 )
 
 const (
-	customerChanges = 10 // a second; the registry takes as many other changes
+	customerChanges = 10 // per second; the registry gets as many unrelated writes
 	longestTurn     = 20 * time.Second
 )
 
-// A tableKeeper is a company that keeps a table fresh through its own resolver. Both are paused except in the company's turn.
+// A tableKeeper is a company that keeps a customer table up to date through its own resolver. The resolver and the table's worker
+// are paused except during the company's turn.
 type tableKeeper struct {
 	customers []registry.ID
 	resolver  *distance.Server
@@ -31,7 +32,7 @@ type tableKeeper struct {
 // turnCost is CPU time in seconds.
 type turnCost struct{ resolver, node, recipe float64 }
 
-// freshTables compares the cost of keeping a table fresh with that of looking all customers up again.
+// freshTables compares the cost of keeping a customer table up to date with the cost of looking up all customers again.
 func (b *bench) freshTables() {
 	turn := min(b.idle, longestTurn)
 	perTurn := customerChanges * int(turn.Seconds())
@@ -80,7 +81,7 @@ func (b *bench) newTableKeeper(customers []registry.ID) *tableKeeper {
 	k.table = k.resolver.KeepTable("RATE=100000")
 	k.table.Add(customers...)
 
-	// Await limits the time for each step.
+	// Wait in steps, so that Await's timeout applies to each bit of progress and not to the whole fill.
 	for left := len(customers); left > 0; {
 		b.Await("further customers in the table", func() error {
 			b.Sleep(2 * time.Second)
@@ -105,7 +106,7 @@ func (k *tableKeeper) pause() {
 	}
 }
 
-// change changes each person once, beside as many creates, and waits for the publication.
+// change updates each person's passport once, alongside as many creates, and waits until the changes are published.
 func (b *bench) change(people []*distance.Person) {
 	stop := b.country.KeepBusy(customerChanges)
 	b.AtRate(customerChanges, len(people), func(i int) { people[i].RemoveKey() })
@@ -113,7 +114,8 @@ func (b *bench) change(people []*distance.Person) {
 	b.country.AwaitPublication()
 }
 
-// takeTurn lets a company catch up, and then measures it until its table shows a further change of each person.
+// takeTurn resumes a company and lets it catch up. It then changes each person, and measures the CPU time until the table shows
+// the changes.
 func (b *bench) takeTurn(k *tableKeeper, people []*distance.Person) {
 	awaitTable := func() {
 		for _, p := range people {
@@ -132,8 +134,8 @@ func (b *bench) takeTurn(k *tableKeeper, people []*distance.Person) {
 	k.used.recipe += b.processorSeconds(k.table.Worker) - before.recipe
 }
 
-// sweepCost has a company stop following, and returns the CPU time that resolver and node need to prove all its customers again.
-// The first sweep does not count, because a restarted resolver has forgotten which signatures it has checked.
+// sweepCost restarts a company's resolver without following, and returns the CPU time that resolver and node need to verify all
+// customers again. The first sweep is a warm-up, because a restarted resolver has lost its cache of verified signatures.
 func (b *bench) sweepCost(k *tableKeeper) (used float64) {
 	k.resume()
 	k.table.Worker.Pause()

@@ -49,7 +49,7 @@ func BenchmarkDistance(b *testing.B) {
 	b.Run("again", inTwoWorlds(compareProvingAgain))
 }
 
-// BenchmarkFollow does the same for a resolver that follows the registry's log.
+// BenchmarkFollow prints rows of scripts/bench.sh --table for a resolver that follows the registry's log.
 func BenchmarkFollow(b *testing.B) {
 	b.Run("changes", fromAfar((*bench).followedChanges))
 	b.Run("cache", fromAfar((*bench).followedCache))
@@ -57,7 +57,7 @@ func BenchmarkFollow(b *testing.B) {
 	b.Run("polls", inTwoWorlds(comparePolls))
 }
 
-// bench is one part's world. Only its first country is measured, and takes writes.
+// bench is the world of one sub-benchmark. Only its first country is measured and receives writes.
 type bench struct {
 	settings
 	*distance.World
@@ -65,7 +65,7 @@ type bench struct {
 	company *distance.Site
 }
 
-// otherProgram returns the absolute path of the flag -other, or else builds the last release.
+// otherProgram returns the absolute path of the binary given with -other, or else builds the last release.
 func (b *bench) otherProgram() string {
 	path, err := filepath.Abs(b.other)
 	if b.other == "" {
@@ -83,7 +83,7 @@ func onLoopback(part func(*bench)) func(*testing.B) {
 	return func(b *testing.B) { inWorld(b, sitetest.Program(b), 0, part) }
 }
 
-// inTwoWorlds gives each program a world without delays, so that they can take turns.
+// inTwoWorlds gives each of the two binaries its own world without delays, so that part can alternate between them.
 func inTwoWorlds(part func(ours, theirs *bench)) func(*testing.B) {
 	return onLoopback(func(ours *bench) {
 		inWorld(ours.T, ours.otherProgram(), 0, func(theirs *bench) { part(ours, theirs) })

@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// processorSeconds returns what these servers have used since they started. The ticks in /proc would be too coarse.
+// cpuSeconds returns the CPU time that these servers have used since they started. The tick counts in /proc would be too coarse.
 func (b *bench) processorSeconds(servers ...*distance.Server) (sum float64) {
 	for _, server := range servers {
-		clock := ^server.Pid()<<3 | 2 // as clock_getcpuclockid(3) makes it
+		clock := ^server.Pid()<<3 | 2 // the clock ID, as clock_getcpuclockid(3) computes it
 		var used unix.Timespec
 		b.Must(unix.ClockGettime(int32(clock), &used))
 		sum += time.Duration(used.Nano()).Seconds()
@@ -21,7 +21,7 @@ func (b *bench) processorSeconds(servers ...*distance.Server) (sum float64) {
 	return sum
 }
 
-// peakMiB returns the most resident memory that a server has had.
+// peakMiB returns a server's peak resident memory.
 func (b *bench) peakMiB(server *distance.Server) float64 {
 	peak, err := server.PeakMemory()
 	b.Must(err)

@@ -19,7 +19,7 @@ const ZoneFlags = " --zone https://board.example/zone --zone-root zone/1.root.js
 
 const (
 	keeperPort   = 443
-	nodePort     = 7400 // of a country's first node
+	nodePort     = 7400 // port of a country's first node
 	cosignerPort = 7410
 	raftPort     = 7500
 )
@@ -34,13 +34,13 @@ type Country struct {
 	world   *World
 	size    int // the number of nodes
 	witness *Server
-	client  *client.Client // on the nodes' loopback address, which has no quota
+	client  *client.Client // connects over loopback, which is exempt from rate limits
 }
 
 // URL returns the address of the first node, for other sites.
 func (c *Country) URL() string { return c.Site.url(nodePort) }
 
-// found creates the root zone, starts all its servers, and returns when each country has published a provider.
+// found creates the root zone, starts all its servers, and waits until each country has published a provider's record.
 func (w *World) found() {
 	w.Countries = []*Country{w.newCountry("xa", w.config.Nodes), w.newCountry("xb", 1), w.newCountry("xc", 1)}
 
@@ -68,7 +68,7 @@ func (w *World) found() {
 	})
 }
 
-// newCountry writes the files of a country and its witness. Its entry for the root zone is in CODE.json.
+// newCountry writes the files of a country and its witness, and its root zone entry to CODE.json.
 func (w *World) newCountry(code registry.Country, nodes int) *Country {
 	site := w.Site(string(code))
 	var members, endpoints string
@@ -111,14 +111,14 @@ func (s *Site) newCosigner() string {
 	return key + "@" + s.url(cosignerPort)
 }
 
-// startCosigner starts the command witness or audit, with the key of newCosigner.
+// startCosigner starts dcann witness or dcann audit, with the key that newCosigner created.
 func (s *Site) startCosigner(command string) *Server {
 	name := s.name + "-cosigner"
 	return s.serve(name, s.url(cosignerPort), "%s --data %s --key %[2]s.pem --name %s --http :%d"+tlsFlags+ZoneFlags,
 		command, name, s.cosignerName(), cosignerPort)
 }
 
-// awaitCosigner waits until the country publishes a checkpoint that the cosigner of a site has signed.
+// awaitCosigner waits until the country publishes a checkpoint with a cosignature from the given site.
 func (c *Country) awaitCosigner(at *Site) {
 	c.world.Await("a cosignature of "+at.name, func() error {
 		checkpoint, err := c.client.Checkpoint(c.world.Ctx)
@@ -129,7 +129,7 @@ func (c *Country) awaitCosigner(at *Site) {
 	})
 }
 
-// AwaitPublication waits until each node proves all writes that the country has acknowledged.
+// AwaitPublication waits until every node serves proofs for all writes that the country has acknowledged.
 func (c *Country) AwaitPublication() {
 	for _, node := range c.Nodes {
 		at, err := client.New(node.URL, client.Options{Transport: c.Site.Client.Transport, Consistency: wire.Linearizable})
@@ -141,7 +141,7 @@ func (c *Country) AwaitPublication() {
 	}
 }
 
-// BundleRequests returns how often the country's nodes were asked for the proofs of records.
+// BundleRequestCount returns the number of requests for record proofs that the country's nodes have served.
 func (c *Country) BundleRequests() (sum int) {
 	for _, node := range c.Nodes {
 		single, _ := node.metric("dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
@@ -151,7 +151,7 @@ func (c *Country) BundleRequests() (sum int) {
 	return sum
 }
 
-// KeepBusy creates so many passports a second, until stop is called.
+// StartWriteLoad creates perSecond passports a second in the background, until stop is called.
 func (c *Country) KeepBusy(perSecond int) (stop func()) {
 	stopped := make(chan struct{})
 	c.world.Work.Go(func() {

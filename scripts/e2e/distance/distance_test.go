@@ -13,14 +13,14 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// The servers have real deadlines, and mostly wait. So they get a processor before other tests on the machine.
+	// The servers have real deadlines and are mostly idle, so give them CPU priority over other tests on the machine.
 	_ = sitetest.SetNiceness(-20) // it needs root, which each test checks
 	e2e.Main(m)
 }
 
-// TestDistance has all users do their jobs in each scene, over lines that lose one packet in 200. With -short, TCP uses
-// CUBIC and not BBR, each country has one node, the load is lighter, the holder signs in only once, there is no quiet minute,
-// and the board adds no witness.
+// TestDistance runs every user's jobs in each scenario, over links with 0.5% packet loss. With -short, TCP uses CUBIC instead of
+// BBR, each country has one node, the load is lighter, the holder signs in only once, there is no idle minute, and the board adds
+// no witness.
 func TestDistance(t *testing.T) {
 	config := Config{Line: Lossy, Nodes: 3}
 	load := wholeLoad
@@ -41,7 +41,8 @@ func TestDistance(t *testing.T) {
 		r.coldBatch()
 		r.heavyLoad()
 
-		// These lookups must open their connections too, and get no retry. Two lost packets would take the rest of their deadline.
+		// The next lookups must also open new connections, and are not retried. Two lost packets would use up their deadline, so
+		// turn packet loss off.
 		r.SetLines(Clean)
 		if !testing.Short() {
 			r.quietMinute()
@@ -56,8 +57,8 @@ func TestDistance(t *testing.T) {
 	})
 }
 
-// play runs scenes in a world whose countries take writes all the time. Its servers have real deadlines, and several worlds
-// would overload two processors, so the tests do not run in parallel.
+// play runs scenes in a world whose countries are under constant write load. The tests do not run in parallel, because the
+// servers have real deadlines and several worlds would overload two cores.
 func play(t *testing.T, config Config, load load, scenes func(*run)) {
 	config.Seed = testkit.FaultSeed()
 	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}

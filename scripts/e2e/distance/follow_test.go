@@ -13,8 +13,8 @@ func (r *run) addFollower() {
 	r.addForStrangers("the follower looks up", r.load.lookups, r.follower.Shows)
 }
 
-// cachedChanges removes a key and suspends a provider. The follower must show both while the plain resolver still gives its
-// cached answers. Those were fetched first, so expiry cannot explain the difference.
+// cachedChanges removes a key and suspends a provider. The follower must show both changes while the plain resolver still serves
+// its cached result. The plain resolver fetched first, so cache expiry cannot explain the difference.
 func (r *run) cachedChanges() {
 	c := r.Countries[2]
 	provider := c.NewProvider("doomed")
@@ -35,8 +35,8 @@ func (r *run) cachedChanges() {
 	}
 }
 
-// unchangedAnswers looks up a person whom both resolvers have last seen before the quiet minute. Only the plain resolver may
-// ask the registry, and both answers must be recent. No other server has reason to ask xc for a record.
+// unchangedAnswers looks up a passport that both resolvers last fetched before the idle minute. Only the plain resolver may query
+// the registry, and both results must be recent. No other server requests records from xc, so the request counts are exact.
 func (r *run) unchangedAnswers(quietSince time.Time) {
 	c := r.Countries[2]
 	person := r.people[2][0]

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// LookupRate is the uncached lookups a second of a busy resolver.
+// LookupRate is the number of uncached lookups per second at a busy resolver.
 const LookupRate = 70
 
-// The lines that lose packets or lack bandwidth, between continents.
+// These are intercontinental links, with different packet loss and bandwidth.
 var (
 	Clean     = Line{RoundTrip: RoundTrip, Mbit: 100}
 	Lossy     = Line{RoundTrip: RoundTrip, Mbit: 100, Loss: 0.5}
@@ -20,18 +20,18 @@ var (
 	Thin      = Line{RoundTrip: RoundTrip, Mbit: 2}
 )
 
-// Lookups says what has become of some lookups.
+// LookupResults holds the latencies and errors of a series of lookups.
 type Lookups struct {
-	Millis   []float64 // the time of each
+	Millis   []float64 // the latency of each lookup
 	Failures []error
 }
 
-// Answered returns the percentage of lookups that have not failed.
+// SuccessPercent returns the percentage of lookups that succeeded.
 func (l Lookups) Answered() float64 {
 	return 100 - 100*float64(len(l.Failures))/float64(len(l.Millis))
 }
 
-// LookUpWhole returns an error unless the resolver gives a whole answer.
+// CheckLookup looks up id, and returns an error unless the result passes CheckComplete.
 func (s *Server) LookUpWhole(id registry.ID) error {
 	record, err := s.Lookup(id)
 	if err != nil {
@@ -40,7 +40,7 @@ func (s *Server) LookUpWhole(id registry.ID) error {
 	return CheckWhole(record)
 }
 
-// LookUpAtRate starts so many lookups a second, one for each passport.
+// LookUpAtRate looks up each passport once, starting perSecond lookups a second.
 func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) Lookups {
 	millis := make([]float64, len(ids))
 	errs := make([]error, len(ids))
@@ -52,11 +52,12 @@ func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) Lookups {
 	return Lookups{millis, slices.DeleteFunc(errs, func(err error) bool { return err == nil })}
 }
 
-// QuietIDs is how many passports Jump looks up before the load rises.
+// LowRateLookups is how many passports LookUpAfterHeavyLoss looks up before it raises the rate.
 const QuietIDs = 10
 
-// Jump looks up one passport a second while the line loses many packets, and then the others at LookupRate over a clean line.
-// TCP remembers the losses. The result is that of the second part.
+// LookUpAfterHeavyLoss measures a load spike on connections whose congestion state reflects earlier loss. It looks up the first
+// LowRateLookups passports at one a second with 10% loss, and then the rest at LookupRate over a lossless link. It returns the
+// results of the second phase.
 func (s *Server) Jump(ids []registry.ID) Lookups {
 	s.Site.SetLines(Line{RoundTrip: RoundTrip, Mbit: Clean.Mbit, Loss: 10})
 	s.LookUpAtRate(1, ids[:QuietIDs])
@@ -65,7 +66,7 @@ func (s *Server) Jump(ids []registry.ID) Lookups {
 	return s.LookUpAtRate(LookupRate, ids[QuietIDs:])
 }
 
-// Connect has a resolver make its first contact with a country.
+// Connect makes the resolver contact a country, by looking up its provider until that succeeds.
 func (s *Server) Connect(c *Country) {
 	s.Site.world.Await("the first contact", func() error {
 		_, err := s.Lookup(c.Vault.ID)

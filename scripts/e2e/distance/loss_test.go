@@ -16,7 +16,7 @@ const (
 	lossyBatch   = 1000
 )
 
-// A resolver with its default settings looks up a busy country over bad lines, with each kind of congestion control.
+// A resolver with default settings queries a busy country over lossy and slow links, with each congestion control algorithm.
 func TestLossyLines(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	config := Config{Line: Clean, Nodes: 3}
@@ -38,7 +38,7 @@ func TestLossyLines(t *testing.T) {
 	})
 }
 
-// withResolver runs a scene with a new resolver, which has made its first contact with the first country.
+// withResolver calls scene with a new resolver that has already contacted the first country.
 func (r *run) withResolver(scene func(*Server)) {
 	company := r.Site("company")
 	company.SetLines(Clean)
@@ -49,12 +49,12 @@ func (r *run) withResolver(scene func(*Server)) {
 	resolver.Shutdown()
 }
 
-// lookUpOver wants nearly all lookups answered: one whose packets are lost several times in a row misses its deadline. Over one
-// connection, a third or more fail.
-func (r *run) lookUpOver(what string, line Line, resolver *Server, ids []registry.ID) {
-	resolver.Site.SetLines(line)
-	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, line.Loss)
-	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), min(99, 100-line.Loss))
+// lookUpOver requires nearly all lookups over the link to succeed. A few may fail, because repeated packet loss makes a lookup
+// miss its deadline. With a single connection, a third or more would fail.
+func (r *run) lookUpOver(what string, link Line, resolver *Server, ids []registry.ID) {
+	resolver.Site.SetLines(link)
+	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, link.Loss)
+	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), min(99, 100-link.Loss))
 }
 
 func (r *run) wantAnswered(what string, got Lookups, percent float64) {
@@ -67,10 +67,10 @@ func (r *run) wantAnswered(what string, got Lookups, percent float64) {
 }
 
 // batchOver resolves the first passports in a batch, and meanwhile looks up some of the others singly.
-func (r *run) batchOver(what string, line Line, resolver *Server, ids []registry.ID) {
+func (r *run) batchOver(what string, link Line, resolver *Server, ids []registry.ID) {
 	const singleRate = 2
-	resolver.Site.SetLines(line)
-	what = fmt.Sprintf("%s, a batch at %v Mbit/s and %v%% loss", what, line.Mbit, line.Loss)
+	resolver.Site.SetLines(link)
+	what = fmt.Sprintf("%s, a batch at %v Mbit/s and %v%% loss", what, link.Mbit, link.Loss)
 
 	var singles Lookups
 	r.setUp(func() { singles = resolver.LookUpAtRate(singleRate, ids[lossyBatch:][:20*singleRate]) }, func() {

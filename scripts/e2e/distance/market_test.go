@@ -25,11 +25,11 @@ const (
 	receipt = "one pot of tea"
 )
 
-// addGateAndConnector adds a vault, a shop and their customer, each at a site of its own. All are registered in xa: a wallet
-// follows no referral to another country at a private address, and the sites have such addresses.
+// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All are registered in xa, because a wallet
+// does not follow a referral to another country at a private address, and all sites have private addresses.
 func (r *run) addGateAndConnector() {
-	// Wallets and browsers use HTTP/2. With HTTP/1.1, a request can take a spare connection that the server has just closed for
-	// sending no header, and net/http repeats no POST or PUT.
+	// Use HTTP/2, as wallets and browsers do. With HTTP/1.1, a request can pick an unused connection that the server has just
+	// closed for sending no header, and net/http does not retry a POST or PUT.
 	r.Site("holder").Client.Transport.(*http.Transport).ForceAttemptHTTP2 = true
 
 	var provider *Provider
@@ -44,7 +44,7 @@ func (r *run) addGateAndConnector() {
 
 	signedIn := false
 	r.addRepeated("the connector signs in and reads", func() error {
-		if signedIn && testing.Short() { // the holder's wallet waits for several checkpoints in each login
+		if signedIn && testing.Short() { // logins are slow: the wallet waits for several checkpoints in each
 			return r.readReceipt(customer)
 		}
 
@@ -60,14 +60,15 @@ func (r *run) asHolder(format string, args ...any) (string, error) {
 	return r.Site("holder").Try("%s --registry %s"+ZoneFlags, fmt.Sprintf(format, args...), r.Countries[0].URL())
 }
 
-// mustAsHolder runs a command of the set-up, which is the holder's first contact.
+// mustAsHolder runs a set-up command as the holder. It allows brief retries, since this is the holder's first contact with the
+// servers.
 func (r *run) mustAsHolder(format string, args ...any) string {
 	out, err := r.asHolder("%s --retry %s", fmt.Sprintf(format, args...), briefRetries)
 	r.Must(err)
 	return out
 }
 
-// addGate adds a gate, at which strangers log in and get a place for a strand.
+// addGate adds a gate, and a job in which new customers log in there and get a folder for a strand.
 func (r *run) addGate() *Provider {
 	provider := r.Countries[0].StartGate(r.Site("vault"))
 	r.addServer(provider.gate)
@@ -90,7 +91,7 @@ func (r *run) addConnector() {
 	site.Run("connector init --dir connector --name Shop --url %s --scope purchases --redirect-uri %s --registry %s"+ZoneFlags,
 		connectorURL, callbackURL, home.URL())
 
-	// The shop asks for the strand's files, and not for the records of some months.
+	// Make the shop request the strand's files by data class, instead of monthly records by shape.
 	const file = "connector/connector.yaml"
 	settings := regexp.MustCompile(`\{shape: .*\}`).ReplaceAllString(r.readFile(file), "{class: "+dataClass+"}")
 	r.WriteFile(file, settings)
@@ -103,7 +104,7 @@ func (r *run) addConnector() {
 
 var loginField = regexp.MustCompile(`name="login" value="([^"]*)"`)
 
-// signIn does what the holder's browser does: it starts a login, chooses a wallet, and brings the wallet's answer back.
+// signIn acts as the holder's browser: it starts a login, chooses a wallet, and returns the wallet's response to the connector.
 func (r *run) signIn() error {
 	browser := *r.Site("holder").Client
 	browser.Jar, _ = cookiejar.New(nil) // never fails

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Three voters are at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does. Heartbeats
-// still pass.
+// Three voters run at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does, while
+// heartbeats still pass. Another voter must take over.
 func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	near := Line{RoundTrip: 30 * time.Millisecond}

@@ -30,10 +30,10 @@ type Provider struct {
 	home     *Country
 	endpoint string
 	key      jws.PrivateKey
-	gate     *Server // nil unless StartGate has made the provider
+	gate     *Server // nil unless the provider was created by StartGate
 }
 
-// NewProvider registers a provider whose endpoint is https://NAME.example/. Its sign key is in the file NAME-sign.pem.
+// NewProvider registers a provider whose endpoint is https://NAME.example/. Its signing key is in the file NAME-sign.pem.
 func (c *Country) NewProvider(name string) *Provider {
 	c.Site.Run("key new --out %s.pem", name)
 	c.Site.Run("key new --out %s-sign.pem", name)
@@ -66,7 +66,7 @@ func (c *Country) writeFlags() string {
 	return fmt.Sprintf("--registry %s --retry %s --proof-wait 0", c.Nodes[0].URL, testkit.Patience)
 }
 
-// A Person has a passport with public strands, and a key that logs in at gates.
+// A Person has a passport with public strands, and an authentication key for logging in at gates.
 type Person struct {
 	ID registry.ID
 
@@ -78,12 +78,13 @@ type Person struct {
 	head     *registry.Operation
 }
 
-// NewPeople creates passports whose one strand a provider accepts, and waits for their publication. The provider may be abroad.
+// NewPeople creates passports with one strand each, has the provider accept the strands, and waits for their publication. The
+// provider may be in another country.
 func (c *Country) NewPeople(count int, provider *Provider) []*Person {
 	return c.NewPeopleWithStrands(count, provider, 1)
 }
 
-// NewPeopleWithStrands is NewPeople with so many strands in each passport.
+// NewPeopleWithStrands is like NewPeople, with the given number of strands in each passport.
 func (c *Country) NewPeopleWithStrands(count int, provider *Provider, strands int) []*Person {
 	w := c.world
 	_, providerProof, err := provider.home.client.Bundle(w.Ctx, provider.ID, proof.Query{}, true)
@@ -146,7 +147,7 @@ func (p *Person) submitAcceptance(strand registry.Disclosure, providerProof []by
 	return err
 }
 
-// RemoveKey removes the key that logs in. It does not wait for the publication.
+// RemoveAuthKey removes the passport's authentication key. It does not wait for the publication.
 func (p *Person) RemoveKey() {
 	w := p.home.world
 	record := *p.head.Record
@@ -161,7 +162,7 @@ func (p *Person) RemoveKey() {
 	w.Must(err)
 }
 
-// Check returns an error unless r is a whole answer with the person's newest operation and endpoint.
+// CheckRecord returns an error unless r passes CheckComplete, and has the person's newest operation and endpoint.
 func (p *Person) Check(r wire.Record) error {
 	if err := CheckWhole(r); err != nil {
 		return err
@@ -177,7 +178,8 @@ func (p *Person) Check(r wire.Record) error {
 	return nil
 }
 
-// Fill creates many passports quickly, and waits for their publication. A provider accepts the strands of the first ones.
+// CreatePassports creates count passports in bulk, and waits for their publication. accepted is how many of them, from the start,
+// have their strand accepted by a provider.
 func (c *Country) Fill(count, accepted int) (ids []registry.ID) {
 	seed := rand.Text()
 	c.Site.Run("bench fill -n %d --accept %d --seed %s --ids %[3]s.ids --accreditation-key %s/accreditation.pem --registry %s",

@@ -30,11 +30,11 @@ type tableRun struct {
 	resolver *Server
 	table    *Table
 	people   []*Person
-	began    time.Time // before the recipe started
+	began    time.Time // a time just before the recipe started
 }
 
-// TestCustomersRecipe runs docs/recipes/customers.py beside a resolver that applies its default limits. It asserts order and
-// counts. With -v, it prints how long each removed key took to reach the table.
+// TestCustomersRecipe runs docs/recipes/customers.py against a resolver with default rate limits. It asserts the order and number
+// of lookups, not their timing. With -v, it prints how long each key removal took to reach the table.
 func TestCustomersRecipe(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	testkit.Tool(t, "python3")
@@ -92,7 +92,8 @@ func (r *tableRun) removeKey(when string, p *Person) {
 	r.t.Logf("a key that was removed %s reached the table after %.1f s", when, time.Since(acknowledged).Seconds())
 }
 
-// restartCausesNoRecheck removes a key while the resolver is down. So many entries follow that the resolver has to read back.
+// restartCausesNoRecheck removes a key while the resolver is down, and adds enough later entries that the resolver has to read
+// back through the log. The recipe must not look up any unchanged row afterwards.
 func (r *tableRun) restartCausesNoRecheck(p *Person) {
 	const others = "lookups WHERE id != ?"
 	before := r.table.Count(others, p.ID)
@@ -113,7 +114,7 @@ func absentID(country registry.Country, name string) registry.ID {
 	return registry.NewID(country, registry.OpIDOf(sha256.Sum256([]byte(name))))
 }
 
-// lookUpLive misses the resolver's cache five times a second, from the recipe's address.
+// lookUpLive sends five uncached lookups a second from the recipe's IP address, and fails if one is rate limited.
 func (r *tableRun) lookUpLive() (stop func()) {
 	var stopped atomic.Bool
 	r.Work.Go(func() {
@@ -133,7 +134,7 @@ func (r *tableRun) lookUpLive() (stop func()) {
 
 // addUnusableRows adds 5,000 rows that never get tokens, and waits until they have used up the recipe's burst.
 func (r *tableRun) addUnusableRows() {
-	ids := r.Countries[2].Fill(500, 0) // not followed
+	ids := r.Countries[2].Fill(500, 0) // the resolver does not follow this country
 	for i := range 4500 {
 		ids = append(ids, absentID("xa", fmt.Sprint("row ", i)))
 	}
@@ -159,7 +160,7 @@ func (r *tableRun) addLastCustomer() *Person {
 	return last[0]
 }
 
-// overtake wants a removed key to reach the table before a backlog of rows.
+// overtake checks that a key removal reaches the table before the recipe has cleared backlog, which is an SQL FROM clause.
 func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	r.removeKey(when, p)
 	if r.table.Count(backlog) == 0 {
@@ -167,7 +168,8 @@ func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	}
 }
 
-// restoreCausesRecheck has xa lose a change that the table has. No entry of the new log names that row.
+// restoreCausesRecheck restores xa from a backup that lacks a change which is already in the table. No entry of the new log
+// mentions that passport, so only a recheck of all rows can find the loss.
 func (r *tableRun) restoreCausesRecheck(loser *Person) {
 	xa := r.Countries[0]
 	unchanged := r.people[2]
@@ -206,7 +208,8 @@ func (r *tableRun) restore(c *Country, backup string) {
 	board.Run("zone publish --dir zone --key online.pem 2.json")
 }
 
-// checkPace also fails on a machine that is too slow to use up the resolver's limit.
+// checkPace checks that the resolver never rate limited the recipe. It also checks the recipe's own lookup count, which catches a
+// missing throttle even on a machine that is too slow to reach the resolver's limit.
 func (r *tableRun) checkPace() {
 	lookups := r.table.Count("lookups")
 	allowed := recipeBurst + int(recipeRate*time.Since(r.began).Seconds())

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-const resolverPort = 8000 // resolvers take the ports above it
+const resolverPort = 8000 // resolvers use the ports above this one
 
-// StartResolver starts a resolver with an empty directory, and with further flags. It returns when the resolver has the root zone.
+// StartResolver starts a resolver with an empty directory and extra flags. It returns when the resolver has loaded the root zone.
 func (s *Site) StartResolver(flags string) *Server {
 	number := s.world.resolvers.Add(1)
 	name := fmt.Sprintf("%s-resolver-%d", s.name, number)
@@ -24,7 +24,7 @@ func (s *Site) StartResolver(flags string) *Server {
 	return server
 }
 
-// AwaitFollowing waits until a resolver reports that it follows a country closely.
+// AwaitFollowing waits until the resolver reports that it follows the country's log with a lag of at most 5 s.
 func (s *Server) AwaitFollowing(c *Country) {
 	const maxLag = 5 // seconds
 	s.Site.world.Await(s.Name+" to follow "+string(c.Code), func() error {
@@ -36,7 +36,7 @@ func (s *Server) AwaitFollowing(c *Country) {
 	})
 }
 
-// Lookup asks the server for a record, from its own site.
+// Lookup requests a record from the server, from the server's own site.
 func (s *Server) Lookup(id registry.ID) (r wire.Record, err error) {
 	body, err := s.Site.Get(s.URL + wire.RecordPath(id))
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Server) Lookup(id registry.ID) (r wire.Record, err error) {
 	return r, err
 }
 
-// Shows looks a person up, and checks the answer.
+// CheckPerson looks up p's passport, and checks the result with CheckRecord.
 func (s *Server) Shows(p *Person) error {
 	r, err := s.Lookup(p.ID)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *Server) Shows(p *Person) error {
 	return p.Check(r)
 }
 
-// ShowsSuspension returns an error unless the server withholds a person's endpoint because the provider is suspended.
+// CheckProviderSuspended returns an error unless the server withholds p's endpoint because the provider is suspended.
 func (s *Server) ShowsSuspension(p *Person) error {
 	r, err := s.Lookup(p.ID)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *Server) ShowsSuspension(p *Person) error {
 	return nil
 }
 
-// Batch resolves passports in one request, and returns an error for each one that has no whole answer.
+// Batch resolves passports in one request, and returns an error for each result that is missing or fails CheckComplete.
 func (s *Server) Batch(ids []registry.ID) (failures []error) {
 	w := s.Site.world
 	request, err := wire.Encode(ids)
@@ -93,7 +93,7 @@ func (s *Server) Batch(ids []registry.ID) (failures []error) {
 	return failures
 }
 
-// CheckWhole returns an error unless r has a fresh proof under the zone's quorum, and the endpoint of its one strand.
+// CheckComplete returns an error unless r has a fresh proof under the zone's quorum, and exactly one strand, with its endpoint.
 func CheckWhole(r wire.Record) error {
 	switch {
 	case r.Proof == nil || r.Proof.Stale || r.Proof.Quorum != "zone":

@@ -13,16 +13,16 @@ import (
 
 const (
 	maxPacket       = 1500                   // the MTU of a link, in bytes
-	packetsInFlight = 20_000                 // from one site to another
-	longestQueue    = 100 * time.Millisecond // before a line with a limit of bandwidth; further packets are dropped
+	packetsInFlight = 20_000                 // limit for each direction between two sites
+	longestQueue    = 100 * time.Millisecond // queueing delay above which a bandwidth-limited link drops packets
 )
 
-// A Line is the path between two sites. Each direction has these properties by itself.
+// A Link describes the network path between two sites. The properties apply to each direction separately.
 type Line struct {
 	RoundTrip time.Duration
-	Loss      float64 // the percentage of packets that vanish, at random
+	Loss      float64 // the percentage of packets dropped at random
 	Mbit      float64 // the bandwidth, in Mbit/s; 0: no limit
-	MTU       int     // larger packets vanish, without an ICMP message; 0: none does
+	MTU       int     // larger packets are dropped without an ICMP message; 0: no limit
 }
 
 // router carries IPv4 packets between sites, in order. It does the job of netem, which the kernels of many virtual machines lack.
@@ -33,13 +33,13 @@ type router struct {
 
 type route struct{ from, to netip.Addr }
 
-// direction is one direction of a line.
+// direction is one direction of a link.
 type direction struct {
 	to    *Site
 	line  atomic.Pointer[Line]
 	bytes atomic.Int64
 
-	// Only the goroutine that reads the sender's link uses these.
+	// Only the goroutine that reads the sender's TUN device uses these fields.
 	random   *rand.Rand
 	idleAt   time.Time   // when the queue will be empty
 	inFlight chan packet // nil before the first packet
@@ -50,13 +50,13 @@ type packet struct {
 	due  time.Time
 }
 
-// start carries packets until the sites are closed. The seed decides which packets of each direction are lost.
-func (r *router) start(sites []*Site, line Line, seed uint64) {
+// start forwards packets until the sites are closed. The seed determines which packets each direction drops.
+func (r *router) start(sites []*Site, link Line, seed uint64) {
 	r.directions = map[route]*direction{}
 	for _, from := range sites {
 		for _, to := range sites {
 			d := &direction{to: to, random: rand.New(rand.NewPCG(seed, uint64(len(r.directions))))}
-			d.line.Store(&line)
+			d.line.Store(&link)
 			r.directions[route{from.address, to.address}] = d
 		}
 	}
@@ -95,22 +95,22 @@ func (r *router) receive(from *Site) {
 
 // schedule decides whether a packet of this size arrives, and when.
 func (d *direction) schedule(size int, now time.Time) (due time.Time, arrives bool) {
-	line := d.line.Load()
-	tooLarge := line.MTU > 0 && size > line.MTU
-	if tooLarge || 100*d.random.Float64() < line.Loss {
+	link := d.line.Load()
+	tooLarge := link.MTU > 0 && size > link.MTU
+	if tooLarge || 100*d.random.Float64() < link.Loss {
 		return due, false
 	}
-	if line.Mbit == 0 {
-		return now.Add(line.RoundTrip / 2), true
+	if link.Mbit == 0 {
+		return now.Add(link.RoundTrip / 2), true
 	}
 
 	queued := max(d.idleAt.Sub(now), 0)
 	if queued > longestQueue {
 		return due, false
 	}
-	sending := time.Duration(float64(8*size) / line.Mbit * float64(time.Microsecond))
+	sending := time.Duration(float64(8*size) / link.Mbit * float64(time.Microsecond))
 	d.idleAt = now.Add(queued + sending)
-	return d.idleAt.Add(line.RoundTrip / 2), true
+	return d.idleAt.Add(link.RoundTrip / 2), true
 }
 
 func (d *direction) deliver() {
@@ -128,23 +128,23 @@ func destination(packet []byte) netip.Addr {
 	return netip.AddrFrom4([4]byte(packet[16:20]))
 }
 
-// SetLines changes the lines between all sites.
-func (w *World) SetLines(line Line) {
+// SetLinks changes the links between all sites.
+func (w *World) SetLines(link Line) {
 	for _, site := range w.sites {
-		site.SetLines(line)
+		site.SetLines(link)
 	}
 }
 
-// SetLines changes the lines between this site and all others.
-func (s *Site) SetLines(line Line) {
+// SetLinks changes the links between this site and all others.
+func (s *Site) SetLines(link Line) {
 	for route, d := range s.world.router.directions {
 		if route.from == s.address || route.to == s.address {
-			d.line.Store(&line)
+			d.line.Store(&link)
 		}
 	}
 }
 
-// Traffic returns the bytes of all packets between two sites so far, in both directions and with their IP headers.
+// TrafficBytes returns the total size of all packets between two sites so far, in both directions and including IP headers.
 func (s *Site) Traffic(other *Site) int64 {
 	directions := s.world.router.directions
 	sent := directions[route{s.address, other.address}].bytes.Load()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// How long a request may need retries.
+// These are the periods for which a failing request may be retried.
 const (
 	noRetries    = 0
 	briefRetries = 5 * time.Second // at first contact, and after a change of the root zone
@@ -18,9 +18,9 @@ const (
 
 // A load is the steady traffic at a resolver.
 type load struct {
-	lookups  int // a second, for each country
+	lookups  int // per second and country
 	duration time.Duration
-	spare    int // people of each country for the other scenes
+	spare    int // extra passports per country, for the other scenarios
 }
 
 var (
@@ -29,12 +29,12 @@ var (
 	noLoad    = load{}
 )
 
-// A job is something that a user does again and again.
+// A job is a kind of request that a user sends repeatedly.
 type job struct {
 	name      string
-	perSecond int // under load; at 0, each request waits for the one before
+	perSecond int // rate under load; 0 sends the requests one after another
 
-	// next returns a new request. A retry calls that request again.
+	// next returns a new request. A retry reuses the same request.
 	next func() request
 }
 
@@ -55,7 +55,7 @@ type run struct {
 	userServers []*Server
 }
 
-// newRun creates the people. Those of xb have their vault abroad, so a lookup needs two countries.
+// newRun creates the passports. Those in xb use a vault in xa, so that their lookups involve two countries.
 func newRun(t *testing.T, w *World, load load) *run {
 	count := load.lookups*int(load.duration.Seconds()) + load.spare
 	providers := []*Provider{w.Countries[0].Vault, w.Countries[0].Vault, w.Countries[2].Vault}
@@ -85,7 +85,7 @@ func (r *run) addRepeated(name string, same request) {
 	r.addJob(job{name: name, next: func() request { return same }})
 }
 
-// addForStrangers adds a job for each country. Each of its requests is about another person, so no cache has the answer.
+// addForStrangers adds a job for each country. Each of its requests uses a different passport, so that none hits a cache.
 func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error) {
 	for i, c := range r.Countries {
 		strangers := make(chan *Person, len(r.people[i]))
@@ -104,7 +104,7 @@ func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error
 	}
 }
 
-// scene runs all jobs side by side, and reports their results. pace decides when a job sends its requests.
+// scene runs all jobs concurrently, and reports their results. pace decides when a job sends its requests.
 func (r *run) scene(name string, retries time.Duration, pace func(j job, send func())) {
 	results := make([]result, len(r.jobs))
 	r.Parallel(len(r.jobs), func(i int) {
@@ -116,7 +116,7 @@ func (r *run) scene(name string, retries time.Duration, pace func(j job, send fu
 	}
 }
 
-// result has what became of one job's requests in one scene.
+// result holds the outcomes of one job's requests in one scenario.
 type result struct {
 	mu       sync.Mutex
 	times    []time.Duration
@@ -124,7 +124,7 @@ type result struct {
 	failures []error
 }
 
-// send repeats a request while it fails. A try that begins after the time for retries is the last one.
+// send retries a request while it fails. The first attempt that starts after the retry period is the last.
 func (r *result) send(w *World, try request, retries time.Duration) {
 	const pause = 250 * time.Millisecond
 	first := time.Now()

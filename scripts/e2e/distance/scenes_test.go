@@ -9,7 +9,7 @@ import (
 
 func once(_ job, send func()) { send() }
 
-// repeatUntil sends one request after another, and at least one.
+// repeatUntil calls send at least once, and then every two seconds until over returns true.
 func (r *run) repeatUntil(over func() bool, send func()) {
 	const pause = 2 * time.Second
 	send()
@@ -32,7 +32,7 @@ func (r *run) steadyLoad() {
 	})
 }
 
-// heavyLoad asks the resolver for more than one connection can carry over a lossy line.
+// heavyLoad sends the resolver more lookups than one connection can carry over a lossy link.
 func (r *run) heavyLoad() {
 	r.lookUpOver("heavy load", Lossy, r.resolver, r.Countries[0].Fill(lossyLookups, lossyLookups))
 }
@@ -54,7 +54,7 @@ func (r *run) restart() {
 	r.scene("after a restart", noRetries, once)
 }
 
-// newWitness has the users go on while the board adds a witness. Each server fetches the new zone in its own time.
+// newWitness keeps the jobs running while the board adds a witness. The servers fetch the new zone at different times.
 func (r *run) newWitness() {
 	var over atomic.Bool
 	r.Work.Go(func() {
@@ -65,8 +65,8 @@ func (r *run) newWitness() {
 	r.scene("with the new witness", briefRetries, once)
 }
 
-// admitWitness has the board admit a fourth country with its witness. As soon as the others get its cosignatures, the
-// witness of xb stops. From then on, the checkpoints of xa and xc have a quorum only for users who have the new zone.
+// admitWitness has the board admit a fourth country with its witness. Once all countries have that witness's cosignatures, it
+// stops the witness of xb. From then on, the checkpoints of xa and xc meet the quorum only for users who have the new zone.
 func (r *run) admitWitness() {
 	newcomer := r.newCountry("xd", 1)
 	newcomer.startNodes()

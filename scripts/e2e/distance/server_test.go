@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Get asks from the site, and returns the body of an answer with the status 200.
+// Get sends a GET request from the site, and returns the response body. A status other than 200 is an error.
 func (s *Site) Get(url string) ([]byte, error) { return probe.Body(s.Client.Get(url)) }
 
 // A Server is a process at a site.
 type Server struct {
 	*sitetest.Process
 	Site *Site
-	URL  string // the base of /readyz and its other paths, for programs at the same site
+	URL  string // base URL, for clients at the same site
 }
 
 // serve starts a server, and does not wait for it.
@@ -42,7 +42,7 @@ func (s *Server) awaitReady() {
 	})
 }
 
-// StartWith starts a stopped server again, with some flags in place of others, and waits until it is ready.
+// StartWith restarts a stopped server with flags in place of the arguments replaced, and waits until it is ready.
 func (s *Server) StartWith(flags, replaced string) {
 	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
 	s.Start()

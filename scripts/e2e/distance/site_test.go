@@ -40,14 +40,14 @@ const (
 	threadNamespace = "/proc/thread-self/ns/net"
 )
 
-// Name returns the name of Config.Users, or else that of a country or "board".
+// Name returns the site's name: an element of Config.Users, a country code, or "board".
 func (s *Site) Name() string { return s.name }
 
 func (s *Site) host() string { return s.name + ".example" }
 
 func (s *Site) url(port int) string { return fmt.Sprintf("https://%s:%d", s.host(), port) }
 
-// open creates the site's namespace and its link. The kernel removes both when close was called and no process uses them.
+// open creates the site's namespace and TUN device. The kernel removes both after close, once no process uses them.
 func (s *Site) open(config *tls.Config) error {
 	err := onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
@@ -70,7 +70,7 @@ func (s *Site) open(config *tls.Config) error {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
-	// The long queue keeps a burst from being dropped while this program waits for a processor.
+	// The long transmit queue keeps a burst from being dropped while the test process waits for CPU time.
 	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
 
 	configure := s.CommandOf("ip", "-batch", "-")
@@ -79,13 +79,14 @@ func (s *Site) open(config *tls.Config) error {
 	return err
 }
 
-// The usual algorithms of TCP's congestion control.
+// These are the common TCP congestion control algorithms.
 const (
 	CUBIC = "cubic" // Linux's default
 	BBR   = "bbr"
 )
 
-// SetCongestionControl chooses the algorithm for all later connections between sites. Without it, a namespace has that of the machine.
+// SetCongestionControl sets the algorithm for all later connections between sites. By default a namespace uses the machine's
+// algorithm.
 func (w *World) SetCongestionControl(name string) {
 	for _, s := range w.sites {
 		network := netip.PrefixFrom(s.address, 24).Masked()
@@ -94,7 +95,7 @@ func (w *World) SetCongestionControl(name string) {
 	}
 }
 
-// close also takes a site that is only partly open.
+// close releases the site, even if open failed halfway.
 func (s *Site) close() {
 	if s.Client != nil {
 		s.Client.CloseIdleConnections()
@@ -103,12 +104,12 @@ func (s *Site) close() {
 	s.namespace.Close()
 }
 
-// enter has the site's commands run in its network, with the world's file of host names in place of /etc/hosts.
+// enter makes the site's commands run in its network namespace, with the world's hosts file mounted over /etc/hosts.
 func (s *Site) enter() {
 	w := s.world
 	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
 	s.Site = w.Under("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
-		Under("nice", "-n", "5"). // the test carries all packets, so it must get a processor first
+		Under("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
 		With("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
 			"DCANN_WALLET="+w.Path(s.name+".wallet"))
 }

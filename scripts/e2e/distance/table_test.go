@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// application runs one SQL statement for each line of its input, and prints the first value of the result, or the error.
+// application is a Python script that runs one SQL statement per input line, and prints the first value of the result, or the
+// error.
 const application = `
 import json, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], timeout=120, isolation_level=None)
@@ -30,16 +31,16 @@ for line in sys.stdin:
         print(json.dumps({"error": str(error)}), flush=True)
 `
 
-// A Table is a company's database, which docs/recipes/customers.py keeps fresh. It is not safe for concurrent use.
+// A CustomerTable is a company's database, which docs/recipes/customers.py keeps up to date. It is not safe for concurrent use.
 type Table struct {
-	Worker *Server // the recipe
+	Worker *Server // the process that runs the recipe
 
 	world      *World
 	statements io.Writer
 	results    *bufio.Reader
 }
 
-// KeepTable starts the recipe beside a resolver. settings are its further environment variables, as NAME=VALUE.
+// StartCustomerTable starts the recipe against the resolver s. settings holds extra environment variables, as NAME=VALUE.
 func (s *Server) KeepTable(settings string) *Table {
 	w := s.Site.world
 	name := s.Name + "-table"
@@ -51,7 +52,7 @@ func (s *Server) KeepTable(settings string) *Table {
 	t.Worker.Args = []string{filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")}
 	t.Worker.Start()
 
-	// The recipe cannot change the journal's mode while another connection reads.
+	// Wait for WAL mode before connecting: the recipe cannot change SQLite's journal_mode while another connection reads.
 	database := w.Path(filepath.Join(name, "customers.db"))
 	w.Await("the recipe's database", func() error {
 		_, err := os.Stat(database + "-wal")
@@ -73,7 +74,7 @@ func (t *Table) open(database string) {
 	results, err := cmd.StdoutPipe()
 	w.Must(err)
 	w.Must(cmd.Start())
-	go func() { _ = cmd.Wait() }() // it ends with the world
+	go func() { _ = cmd.Wait() }() // cancelling w.Ctx kills the process
 
 	t.statements = statements
 	t.results = bufio.NewReader(results)
@@ -102,7 +103,7 @@ func (t *Table) Query(statement string, values ...any) string {
 	return value
 }
 
-// Count returns the number of rows that follow the word FROM, such as "customers WHERE clean".
+// Count returns the number of rows that an SQL FROM clause selects, such as "customers WHERE clean".
 func (t *Table) Count(from string, values ...any) (count int) {
 	_, err := fmt.Sscan(t.Query("SELECT count(*) FROM "+from, values...), &count)
 	t.world.Must(err)
@@ -116,7 +117,7 @@ func (t *Table) Add(ids ...registry.ID) {
 	t.Query("INSERT INTO customers (id) SELECT value FROM json_each(?)", string(list))
 }
 
-// Shows returns an error unless a person's row is usable, and has the newest operation.
+// CheckPerson returns an error unless p's row is usable, and has the newest operation.
 func (t *Table) Shows(p *Person) error {
 	text := t.Query("SELECT record FROM usable WHERE id = ?", p.ID)
 	if text == "" {

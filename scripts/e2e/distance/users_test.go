@@ -17,7 +17,7 @@ func (r *run) addResolver() {
 	r.addForStrangers("the resolver looks up", r.load.lookups, r.resolver.Shows)
 }
 
-// coldBatch asks the resolver for new passports of all countries in one request.
+// coldBatch resolves new passports from all countries in one request.
 func (r *run) coldBatch() {
 	const each = 30
 	ids := make([][]registry.ID, len(r.Countries))
@@ -32,11 +32,11 @@ func (r *run) coldBatch() {
 	}
 }
 
-// addCommand adds dcann resolve. Its processes share one wallet directory.
+// addCommand adds jobs that run dcann resolve. All its processes share one wallet directory.
 func (r *run) addCommand() {
 	r.addForStrangers("dcann resolve", 0, r.commandShows)
 
-	// For these answers, the command must wait for a checkpoint, and so for the distant witnesses.
+	// For the next two jobs, the command must wait for a new checkpoint, and so for the distant witnesses.
 	c := r.Countries[0]
 	r.addRepeated("dcann resolve of a passport that was just made", func() error {
 		p := c.newPerson(c.Vault, 1)
@@ -69,7 +69,7 @@ func (r *run) commandShows(p *Person) error {
 	return p.Check(record)
 }
 
-// addWalletHost adds the requests of the wallet's page for which its host asks the registries.
+// addWalletHost adds the wallet's web server, with jobs for the requests that make it query the registries.
 func (r *run) addWalletHost() {
 	site := r.Site("wallet")
 	host := site.serve("wallet-host", site.url(443), "wallet serve --data wallet-host --host-name %s --listen :443"+tlsFlags+ZoneFlags,

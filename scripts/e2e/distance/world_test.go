@@ -24,28 +24,28 @@ import (
 )
 
 const (
-	// RoundTrip is the distance between continents.
+	// RoundTrip is the simulated round-trip time between continents.
 	RoundTrip = 300 * time.Millisecond
 
-	// WriteRate is the writes a second of a busy country.
+	// WriteRate is the number of writes per second in a busy country.
 	WriteRate = 3
 
-	// QuietTime outlasts a resolver's idle connections, its cached answers and its check of the root zone.
+	// IdleTime is longer than a resolver's idle connection timeout, its cache lifetime and its root zone refresh interval.
 	QuietTime = 65 * time.Second
 )
 
 // Config describes a world.
 type Config struct {
-	Line  Line     // between all sites, at first
+	Line  Line     // the initial link between all sites
 	Seed  uint64   // decides which packets are lost
-	Nodes int      // of the first country; the others have one
+	Nodes int      // node count of the first country; the others have one
 	Users []string // the names of the sites besides those of the countries and the board
 }
 
-// A World has the countries xa, xb and xc in a root zone. Each checkpoint needs the witnesses of both other countries, and
-// the board's auditor. All servers have their default settings, and speak TLS with other sites.
+// A World is a root zone with the countries xa, xb and xc. Each checkpoint needs cosignatures from the witnesses of both other
+// countries, and from the board's auditor. All servers have their default settings, and use TLS between sites.
 //
-// In this package, a method that returns no error calls Must.
+// In this package, a method that has no error result fails the test through Must.
 type World struct {
 	*sitetest.Drill
 	Countries []*Country
@@ -54,10 +54,11 @@ type World struct {
 	sites  []*Site
 	router router
 
-	resolvers atomic.Int32 // how many were started
+	resolvers atomic.Int32 // number of resolvers started so far
 }
 
-// Run founds a world in which all sites have this dcann, and calls play as a drill. The world ends with t.
+// Run creates a world in which all sites run the given dcann binary, and calls play through sitetest.Play. The world is torn down
+// when t ends.
 func Run(t testing.TB, program string, config Config, play func(*World)) {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -102,7 +103,7 @@ func (w *World) connect(names []string) {
 	w.router.start(w.sites, w.config.Line, w.config.Seed)
 }
 
-// tlsFlags give a server the files of writeCertificate.
+// tlsFlags make a server use the certificate that writeCertificate wrote.
 const tlsFlags = " --tls-cert tls-cert.pem --tls-key tls-key.pem"
 
 // writeCertificate writes one self-signed certificate for all sites, and returns a pool with it.
@@ -137,14 +138,15 @@ func (w *World) Site(name string) *Site {
 	return w.sites[slices.IndexFunc(w.sites, func(s *Site) bool { return s.name == name })]
 }
 
-// Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
+// Await retries try until it succeeds. It polls slowly: everything here takes round trips, so faster polling would only cost CPU
+// time.
 func (w *World) Await(what string, try func() error) {
 	if err := retry.Run(w.Ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
 		w.Must(fmt.Errorf("wait for %s: %w", what, err))
 	}
 }
 
-// AtRate is like Parallel, but starts so many calls a second, whether or not the earlier ones have ended.
+// AtRate is like Parallel, but starts perSecond calls a second, whether or not the earlier ones have ended.
 func (w *World) AtRate(perSecond, count int, do func(i int)) {
 	w.Parallel(count, func(i int) {
 		w.Sleep(time.Duration(i) * time.Second / time.Duration(perSecond))

@@ -25,46 +25,47 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// plan is what the process of the hostile clients reads from its standard input. The process goes on until
-// this input ends, and then writes its deeds. Real hostile clients have machines of their own and take no
-// processor time from the registry. So these run in a process of their own, which gets only the time that the
-// nodes and the honest client leave. The deeds show that this is enough.
+// plan is the input of the process that runs the hostile clients. The process reads it from standard input, runs until that input
+// is closed, and then prints an attackReport.
+//
+// Real hostile clients have their own machines, and take no CPU time from the registry. So these run in a separate process at
+// idle priority. The report shows whether that process still got enough CPU time.
 type plan struct {
 	Nodes     []target
 	Clients   int
 	Addresses int
 	Sorts     []string
-	IDs       []registry.ID // of passports that exist
-	Forged    []byte        // an operation that no registry may take
+	IDs       []registry.ID // passports that exist
+	Forged    []byte        // an operation that the registry must reject
 }
 
 // target is where a node listens for clients, and for other nodes.
 type target struct{ HTTP, Peers string }
 
-// deeds is what the hostile clients did.
+// attackReport summarises what the hostile clients did.
 type deeds struct {
 	Sorts []deed
 	Taken int64 // forged operations that were acknowledged
 }
 
-// deed is what the hostile clients of one sort did.
+// kindReport summarises what the hostile clients of one kind did.
 type deed struct {
 	Name     string
-	Clients  int   // how many there were
-	Opened   int64 // connections
-	Open     int64 // connections at the end
+	Clients  int   // number of clients
+	Opened   int64 // connections opened
+	Open     int64 // connections still open at the end
 	Answered int64 // connections on which a node sent something
 	Received int64 // bytes that were read
 }
 
-// attackers is the process of the hostile clients, as the measuring process sees it.
+// attackers is the test's handle on the process that runs the hostile clients.
 type attackers struct {
 	process *proc.Process
 	input   io.WriteCloser
 	output  bytes.Buffer
 }
 
-// argAttack is the argument that makes this program the process of the hostile clients.
+// argAttack is the command-line argument that makes the test binary run the hostile clients.
 const argAttack = "attack"
 
 func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen []string) (*attackers, error) {
@@ -127,14 +128,14 @@ type load struct {
 	taken atomic.Int64
 }
 
-// tally counts what the clients of one sort do.
+// tally counts the activity of one kind of hostile client.
 type tally struct {
 	name                             string
 	clients                          int
 	opened, open, answered, received atomic.Int64
 }
 
-// counted is a connection that its sort's tally counts. It belongs to one goroutine, except for Close.
+// counted is a connection that records its activity in a tally. Only Close may be called from another goroutine.
 type counted struct {
 	net.Conn
 	of       *tally

@@ -17,11 +17,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// organisations is how many organisations the registry has. A page of them is one of the largest answers that
-// a registry gives.
+// organisations is the number of organisations in the registry. A page of them is among a registry's largest responses.
 const organisations = 2000
 
-// fill makes organisations of the largest size that is allowed, and returns their identifiers.
+// fill creates organisations of the maximum allowed size, and returns their identifiers.
 func fill(ctx context.Context, c *client.Client) ([]registry.ID, error) {
 	var ids []registry.ID
 	var made [][]byte

@@ -15,16 +15,15 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// How often the honest client reads at every node, how often it writes at one node in turn, and how often it
-// reports.
+// These are the honest client's intervals for reading at every node, writing at the next node in turn, and reporting progress.
 const (
 	readEvery  = 50 * time.Millisecond
 	writeEvery = 500 * time.Millisecond
 	tellEvery  = 10 * time.Second
 )
 
-// honest measures what a client gets that does nothing wrong. It begins each call on schedule, however long
-// the previous one takes. So if the registry stands still, this shows in every call that had to wait.
+// honest is a well-behaved client that measures latencies. It starts each call on schedule, however long the previous one takes,
+// so that a registry stall shows in every call that had to wait.
 type honest struct {
 	clients []*client.Client // one for each node
 	ids     []registry.ID
@@ -42,7 +41,7 @@ type figures struct {
 	refused       []error
 }
 
-// measure calls the nodes for the duration lasts, and reports its progress with say.
+// measure sends requests to the nodes for the given duration, and reports its progress with say.
 func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(format string, args ...any)) (figures, error) {
 	h.reads = nil
 	h.writes = nil

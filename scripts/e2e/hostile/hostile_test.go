@@ -1,10 +1,10 @@
 //go:build e2e && linux
 
-// Package hostile runs a registry of three real nodes and measures what an honest client gets. Then it measures the
-// same while thousands of hostile clients of every sort attack the nodes.
+// Package hostile runs a registry of three real nodes, and measures the latency and errors that an honest client sees. It then
+// repeats the measurement while thousands of hostile clients of every kind attack the nodes.
 //
-// honest_test.go is the client that is measured. attack_test.go runs the hostile clients. Each sort of them is a row in
-// sorts_test.go, and data_test.go makes the data that they ask for.
+// honest_test.go is the measured client, and attack_test.go runs the hostile clients. sorts_test.go lists their kinds, and
+// data_test.go creates the data that they request.
 package hostile
 
 import (
@@ -29,7 +29,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// The defaults are few clients for a short time, so the times mean nothing. scripts/bench/README.md has the full size.
+// The defaults run few clients for a short time, so their latencies are not meaningful. scripts/bench/README.md has the flags for
+// a full-size run.
 var (
 	clients   = flag.Int("clients", 1500, "hostile clients at a time, of all sorts together")
 	addresses = flag.Int("addresses", 250, "network addresses that they come from, up to 60000")
@@ -40,7 +41,7 @@ var (
 	only      = flag.String("only", "", "sorts of hostile clients, by commas; by default: "+strings.Join(names(sorts), ", "))
 )
 
-// startPatience is how long the registry may take to start and to be ready.
+// startTimeout is how long the registry may take to start and become ready.
 const startPatience = 2 * time.Minute
 
 func TestMain(m *testing.M) {
@@ -55,7 +56,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// The honest client must not be refused or get much slower, the leader must stay, and no node may use more memory than allowed.
+// The honest client must see no errors and no large slowdown, the leader must not change, and no node may exceed its memory
+// limit.
 func TestHonestClientBesideHostileOnes(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	chosen := chosenSorts(t)
@@ -65,12 +67,12 @@ func TestHonestClientBesideHostileOnes(t *testing.T) {
 
 	ctx := t.Context()
 	s := sitetest.NewPlain(t, sitetest.Program(t))
-	// As in production, requests are limited, here also on loopback, and the log has its usual length.
+	// As in production, requests are rate limited (here also on loopback), and the Raft log has its default size.
 	f := fleet.New(s, fleet.Config{Env: []string{"DCANN_LIMIT_LOOPBACK=true", "DCANN_REQUESTS_PER_SECOND=0", "DCANN_LOG_BYTES=0"}})
 	h, ids, err := prepare(ctx, f)
 	s.Must(err)
 
-	// A real honest client has a machine of its own. The nodes run already, so they keep their priority.
+	// A real honest client has its own machine, so raise this process's priority. The nodes are already running, and keep theirs.
 	if err := sitetest.SetNiceness(-10); err != nil {
 		t.Logf("the honest client waits for a processor like all others, which counts as time of the nodes: %v", err)
 	}
@@ -90,7 +92,7 @@ func TestHonestClientBesideHostileOnes(t *testing.T) {
 	s.Must(report(t.Output(), f, done, alone, beside, after-before))
 }
 
-// chosenSorts returns the names that -only gives, or all.
+// chosenSorts returns the kinds of hostile client that -only selects, or all kinds.
 func chosenSorts(t *testing.T) []string {
 	all := names(sorts)
 	if *only == "" {
@@ -113,8 +115,8 @@ func names(sorts []sort) (names []string) {
 	return names
 }
 
-// prepare starts the three voters, fills them with data, and makes the honest client. No hostile client has
-// its address.
+// prepare starts the three voters, fills them with data, and creates the honest client, whose IP address no hostile client
+// shares.
 func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, startPatience)
 	defer cancel()
@@ -150,7 +152,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 	return h, h.ids, err
 }
 
-// report prints the table. Its error says what is wrong.
+// report prints the table of results, and returns an error that lists every failed expectation.
 func report(out io.Writer, f *fleet.Fleet, done deeds, alone, beside figures, terms uint64) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\talone\tbeside %d hostile clients\n", *clients)

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sort is one way to attack a node. act does it once, from the connection to its end. Its error does not
-// matter: the node is right to hang up.
+// sort is one kind of attack on a node. act performs it once, on one connection. Its error is ignored, since the node may rightly
+// close the connection.
 type sort struct {
 	name string
 	act  func(ctx context.Context, h *hostile) error
@@ -53,8 +53,8 @@ type hostile struct {
 	tally *tally
 }
 
-// send connects to an address of the node, and writes text. window is how many bytes the client's system accepts while the
-// client does not read; 0: the usual.
+// send connects to one of the node's addresses, and writes text. window is the socket's receive buffer size in bytes, or 0 for
+// the default.
 func (h *hostile) send(ctx context.Context, address string, window int, text string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 10 * time.Second, LocalAddr: &net.TCPAddr{IP: h.from}}
 	if window > 0 {
@@ -86,14 +86,14 @@ func head(path, contentType string, length int) string {
 	return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", path, contentType, length)
 }
 
-// drip sends the beginning of a request. Then it sends one more byte after each interval every, until the
-// node hangs up. If every is 0, it only waits.
+// drip returns an attack that sends the beginning of a request, and then one more byte per interval until the node closes the
+// connection. If the interval is 0, it sends nothing more.
 func drip(begin string, every time.Duration) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.HTTP, begin, every) }
 }
 
-// hold sends begin, and keeps the connection open until the node ends it. It writes a newline after each interval every, or
-// nothing if every is 0.
+// hold sends begin, and keeps the connection open until the node closes it. It writes one newline per interval, or nothing if the
+// interval is 0.
 func (h *hostile) hold(ctx context.Context, address, begin string, every time.Duration) error {
 	conn, err := h.send(ctx, address, 0, begin)
 	if err != nil {
@@ -118,7 +118,7 @@ func (h *hostile) hold(ctx context.Context, address, begin string, every time.Du
 	}
 }
 
-// unreadFor is how long a client keeps a connection open whose answer it does not read.
+// unreadFor is how long a client keeps a connection open without reading the response.
 const unreadFor = 2 * time.Minute
 
 func unread(path string) func(context.Context, *hostile) error {
@@ -139,8 +139,8 @@ func resolveUnread(ctx context.Context, h *hostile) error {
 	return h.ignore(ctx, head(wire.PathResolve, wire.TypeJSON, len(body))+string(body))
 }
 
-// ignore sends a request and reads one byte of the answer, which shows that the node has begun it. Then it
-// keeps the connection open for unreadFor.
+// ignore sends a request and reads one byte of the response, to be sure that the node has started it. It then keeps the
+// connection open for unreadFor.
 func (h *hostile) ignore(ctx context.Context, request string) error {
 	conn, err := h.send(ctx, h.node.HTTP, 4096, request)
 	if err != nil {
@@ -166,8 +166,8 @@ func listen(ctx context.Context, h *hostile) error {
 	return err
 }
 
-// hangUp asks for a page of organisations and hangs up at once. No organisation matches, so the node has to
-// look at all of them.
+// hangUp requests a page of organisations and disconnects at once. No organisation matches the query, so the node has to scan
+// them all.
 func hangUp(ctx context.Context, h *hostile) error {
 	path := wire.OrganisationQuery{Role: "recipient", Limit: wire.MaxPage}.Path()
 	conn, err := h.send(ctx, h.node.HTTP, 0, "GET "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -202,7 +202,7 @@ func noise(ctx context.Context, h *hostile) error {
 	return h.hold(ctx, h.node.HTTP, string(b), 0)
 }
 
-// nodePort connects to the port for other nodes, and waits there.
+// nodePort returns an attack that connects to the node's peer port, sends begin, and then stays idle.
 func nodePort(begin string) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.Peers, begin, 0) }
 }

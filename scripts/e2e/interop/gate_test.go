@@ -13,8 +13,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestInteropGate lets oauth4webapi, jose, curl, PyJWT and Authlib be a company at a real gate, with a real node and a
-// real wallet. oidc-provider is the login of an attestor, and @sd-jwt/sd-jwt-vc verifies its links.
+// TestThirdPartyOAuthClientsWorkWithGate uses oauth4webapi, jose, curl, PyJWT and Authlib as a company's clients at a real gate,
+// with a real node and a real wallet. oidc-provider provides an attestor's login, and @sd-jwt/sd-jwt-vc verifies the attestor's
+// links.
 func TestInteropGate(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -48,7 +49,7 @@ func TestInteropGate(t *testing.T) {
 	}
 	address := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 
-	// The issuer has a path, which moves the metadata (RFC 8414, section 3.1).
+	// The issuer URL has a path, which changes the metadata URL (RFC 8414, section 3.1).
 	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
 		"http://"+address+"/v1/")
 	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
@@ -84,7 +85,8 @@ func TestInteropGate(t *testing.T) {
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.Binary(t), node, bank, domain, key, shop, key))
 
-	// The Python libraries are Debian's, so they need its interpreter. They verify their grants after oauth.mjs has retired the key.
+	// The Python libraries come from Debian, so they need its interpreter. They verify their grants after oauth.mjs has retired
+	// the key.
 	python := func(args ...string) string {
 		return strings.TrimSpace(e2e.Run(t, "scripts/interop", nil, "/usr/bin/python3", append([]string{"oauth.py", node, shop}, args...)...))
 	}

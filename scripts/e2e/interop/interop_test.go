@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestInterop runs independent programs for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI against a
-// real node. None of them was written for this registry. The scripts that drive them are in scripts/interop, and
-// need Node.js and npm. The test installs their packages, from the network.
+// TestThirdPartyDIDAndJOSEToolsWorkWithNode runs third-party libraries for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI
+// against a real node. The scripts that drive them are in scripts/interop, and need Node.js and npm. The test installs their
+// packages from the network.
 func TestInterop(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
@@ -41,7 +41,7 @@ func TestInterop(t *testing.T) {
 		t.Fatalf("opmaker.mjs made %d passports, want one per algorithm", len(made.Passports))
 	}
 
-	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
+	// Activate the provider: the registry withholds an inactive provider's endpoint, and the clients below expect DID services.
 	e2e.Run(t, "", nil, proc.Binary(t), "--registry", url, "org", "status",
 		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
 	ids := []string{made.Provider}
@@ -51,8 +51,8 @@ func TestInterop(t *testing.T) {
 	t.Log(e2e.Run(t, modules, nil, "node", append([]string{"peers.mjs", url}, ids...)...))
 }
 
-// TestTessera lets the client and the fsck of transparency-dev/tessera check what a real node publishes. The
-// program that drives them is a module of its own, so that the registry does not depend on theirs.
+// TestTesseraVerifiesNodeLog checks a real node's published log with the client and the fsck of transparency-dev/tessera. The
+// driver program is a separate module, so that the registry does not depend on tessera.
 func TestTessera(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -73,7 +73,7 @@ func TestTessera(t *testing.T) {
 
 	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
 
-	// The proof of a later passport waits until all of them are published.
+	// Proving one more passport waits until the 700 earlier ones are published.
 	rotation := filepath.Join(dir, "rotation.pem")
 	dcann("key", "new", "--out", rotation)
 	dcann("prove", strings.TrimSpace(dcann("--wallet", filepath.Join(dir, "wallet"), "passport", "create", "--rotation", rotation)))
@@ -119,7 +119,8 @@ func TestInteropShapes(t *testing.T) {
 	t.Log(e2e.Run(t, installModules(t), nil, "node", "shapes.mjs", shapes))
 }
 
-// TestInteropImport checks the import's readers against papaparse, saxes and zip.js, and its records against ajv.
+// TestImporterAgreesWithThirdPartyParsers checks the importer's readers against papaparse, saxes and zip.js, and validates its
+// records with ajv.
 func TestInteropImport(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package interop runs other people's libraries against real servers. Their JavaScript and Python drivers are in scripts/interop.
+// Package interop runs third-party libraries against real servers. Their JavaScript and Python drivers are in scripts/interop.
 package interop
 
 import (

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientInABrowser runs the story of TestJavaScriptClient in a real browser: with its WebCrypto
-// and its fetch, from a page of another origin than the registry's.
+// TestJavaScriptClientInABrowser runs the scenario of TestJavaScriptClientAgainstNode in a real browser, with the browser's
+// WebCrypto and fetch, and with cross-origin requests to the registry.
 func TestJavaScriptClientInABrowser(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -64,7 +64,7 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 	}
 }
 
-// browse opens a page in Chromium, without a window.
+// browse opens a page in headless Chromium.
 func browse(t *testing.T, page string) *proc.Process {
 	t.Helper()
 	profile := t.TempDir()

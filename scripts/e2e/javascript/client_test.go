@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScript runs the test files that need no server. The first lines of each say what it checks. The vectors are
-// those that the Go code runs.
+// TestJavaScriptUnitTests runs the JavaScript test files that need no server. Each file's first lines say what it checks. The Go
+// tests use the same vectors.
 func TestJavaScript(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "apps/webwallet/test/"
 
-	// Each value has the script's arguments. Paths are relative to the script's directory.
+	// The values are the scripts' arguments. Paths are relative to the script's directory.
 	tests := map[string][]string{
 		client + "acceptance.mjs":            nil,
 		client + "batch.mjs":                 nil,
@@ -69,8 +69,8 @@ func TestJavaScript(t *testing.T) {
 	}
 }
 
-// TestJavaScriptClient uses the package in registry/client/js for every kind of operation and statement on a real
-// node. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
+// TestJavaScriptClientAgainstNode submits every kind of operation and statement to a real node with the package in
+// registry/client/js. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
 func TestJavaScriptClient(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientAtAGate lets the package be a holder and a company at a real gate.
+// TestJavaScriptClientAgainstGate uses the JavaScript client as a holder and as a company at a real gate.
 func TestJavaScriptClientAtAGate(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -34,7 +34,7 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 	w := gatetest.New(t)
 	vault := w.Vault(nil)
 
-	// This server plays a bad gate: it never answers at /silent, and redirects all other requests.
+	// This server simulates a faulty gate: it never responds at /silent, and redirects all other requests.
 	faulty := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/silent") {
 			<-r.Context().Done()
@@ -45,7 +45,7 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "gate.mjs", gateFixtureJSON(t, w, vault, faulty.URL))
 }
 
-// TestJavaScriptClientResumesDownloads fetches files from a real gate over a line that breaks.
+// TestJavaScriptClientResumesDownloads fetches files from a real gate over connections that break.
 func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -99,8 +99,8 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateFixtureJSON(t, w, vault, server.URL)))
 }
 
-// gateFixtureJSON makes a holder with a place at the vault, and a company's request. It describes them in JSON. faulty is
-// the URL of a misbehaving server, or "" if the script needs none.
+// gateFixtureJSON creates a holder with a folder at the vault, and a company's grant request, and returns them as JSON for a
+// script. faulty is the URL of a misbehaving server, or "" if the script needs none.
 func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
 	shop := w.Company(nil)
 	alice := w.Passport()

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientHoldsAPassport compares the client's sheets, QR codes and derived keys with Go's, and has it
-// take over a passport of the command line.
+// TestJavaScriptHolderIsCompatibleWithGoWallet compares the client's recovery sheets, QR codes and derived keys with Go's, and
+// has the client take over a passport that the CLI created.
 func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -52,7 +52,7 @@ func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "holder.mjs", url, file)
 }
 
-// qrCodes returns the rows of the shortest and the longest code of each version, by their texts.
+// qrCodes encodes the shortest and the longest text of each QR version, and returns each code's rows of pixels, keyed by text.
 func qrCodes(t *testing.T) map[string][]string {
 	codes := map[string][]string{}
 	all := strings.Repeat("the quick brown fox, 42; ", 15)

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientImports reads made-up exports, whole and damaged at random, and runs the command dcann-import.
+// TestImporterReadsIntactAndDamagedExports imports synthetic exports, both intact and randomly damaged, and runs the dcann-import
+// command.
 func TestJavaScriptClientImports(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
@@ -22,7 +23,7 @@ func TestJavaScriptClientImports(t *testing.T) {
 	}
 }
 
-// TestImportsOfRandomLayouts requires that no import is silently wrong, and that records keep the IDs of an earlier release.
+// TestImportsOfRandomLayouts checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
 func TestImportsOfRandomLayouts(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

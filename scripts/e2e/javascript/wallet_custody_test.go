@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// The script tests the browser wallet's copying of files, and leaves two archives in dir. Go's reader must open both.
+// The script tests how the browser wallet copies files, and leaves two ZIP archives in dir. Go's archive/zip must open both.
 func TestWalletCustody(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

@@ -1,7 +1,7 @@
 //go:build e2e && linux
 
-// Package lies runs a registry whose operator cheats, beside a real witness, a real auditor and two companies that run
-// dcann resolve. For each lie it checks who notices, and has a third party check the evidence.
+// Package lies runs a registry with a dishonest operator, alongside a real witness, a real auditor and two companies that run
+// dcann resolve. For each kind of lie, it checks which parties detect it, and has a third party verify their evidence.
 package lies
 
 import (
@@ -17,7 +17,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// Nobody may notice more or less than the table expects. With -v, the test prints who notices, when, and with what evidence.
+// Exactly the parties listed in the table must detect each lie. With -v, the test prints who detected it, when, and with what
+// evidence.
 func TestLiesAreCaught(t *testing.T) {
 	for _, l := range lies {
 		t.Run(l.name, func(t *testing.T) {
@@ -27,32 +28,33 @@ func TestLiesAreCaught(t *testing.T) {
 	}
 }
 
-// lie is one drill.
+// lie is one test case: a way for the registry to cheat, and the expected reactions.
 type lie struct {
 	name string
 
-	// tell does what comes before the lie, with stage.honest, and returns the view that is the lie.
+	// tell publishes any honest history first, with stage.honest, and returns the dishonest view.
 	tell func(s *stage, r *rogue.Registry) rogue.View
 
-	// secret lies are shown only to a newcomer, whose trust file demands no cosignature.
+	// secret means that only the newcomer sees the lie, with a trust file that requires no cosignature.
 	secret bool
 
-	// refuses has the parties that must refuse, with a part of what they must say. The others must not.
+	// refuses maps each party that must reject the lie to a substring of its error. All other parties must accept.
 	refuses map[party]string
 
-	// proves has the parties that must keep evidence, and proved a part of what the first one's must prove.
+	// proves lists the parties that must save evidence. proved is a substring of what dcann evidence must print for the first
+	// party's evidence.
 	proves []party
 	proved string
 }
 
-// party is somebody who may notice a lie.
+// party is a participant that may detect a lie.
 type party string
 
 const (
 	witness  party = "witness"
 	auditor  party = "auditor"
 	company  party = "company"  // has resolved the passport before
-	newcomer party = "newcomer" // has not
+	newcomer party = "newcomer" // has never resolved the passport
 )
 
 const noQuorum = `expected the quorum "both"`
@@ -108,7 +110,7 @@ var lies = []lie{
 			r.Accept(false)
 			s.honest(r)
 			r.TakeMap(accepted)
-			s.demand(company, string(witness)) // so that only its memory protects it
+			s.demand(company, string(witness)) // so that only its stored state can detect the lie
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},

@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// stage is one drill's world: the rogue's node, and the real programs of all others. A party has the directory NAME, and the
-// trust file NAME.txt.
+// stage is the environment of one test case: the dishonest node, and real dcann processes for all other parties. Each party has a
+// directory NAME and a trust file NAME.txt.
 type stage struct {
 	*sitetest.Site
 	node    *rogue.Node
-	signers string // a trust file without its quorum
+	signers string // the lines of a trust file, without the quorum line
 	urls    map[party]string
 	auditor *sitetest.Process
 }
@@ -42,10 +42,10 @@ func newStage(t *testing.T, r *rogue.Registry) *stage {
 	return s
 }
 
-// flags make a command that of the party.
+// flags returns the flags that run a command as this party.
 func (p party) flags() string { return fmt.Sprintf("--trust %s.txt --wallet %[1]s", p) }
 
-// demand writes the trust file of a party.
+// requireQuorum writes a party's trust file with the given quorum.
 func (s *stage) demand(p party, quorum string) { s.Save(string(p)+".txt", s.signers+"quorum "+quorum) }
 
 // startCosigner starts a witness or an auditor, and adds it to the signers.
@@ -60,12 +60,12 @@ func (s *stage) startCosigner(p party, command string) *sitetest.Process {
 	return server
 }
 
-// play tells a lie, and checks what each party makes of it.
+// play shows a lie to each party, and checks its reaction.
 func (s *stage) play(l lie, r *rogue.Registry) {
 	v := l.tell(s, r)
 	parties := []party{witness, auditor, company, newcomer}
 	if l.secret {
-		s.auditor.Kill() // it would see the fork at the same address
+		s.auditor.Kill() // otherwise it would fetch the fork from the same address
 		s.demand(newcomer, "none")
 		parties = []party{newcomer}
 	}
@@ -87,7 +87,7 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 	}
 }
 
-// honest publishes a branch with all cosignatures, and the company resolves the passport.
+// honest seals r's log, collects all cosignatures, and has the company resolve the passport.
 func (s *stage) honest(r *rogue.Registry) {
 	v := r.Seal()
 	for _, p := range []party{witness, auditor, company} {
@@ -95,7 +95,7 @@ func (s *stage) honest(r *rogue.Registry) {
 	}
 }
 
-// present shows a view to a party, and returns its refusal.
+// present shows a view to a party, and returns the error with which the party rejects it, or nil.
 func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	s.node.Show(*v)
 	if p == company || p == newcomer {
@@ -107,13 +107,13 @@ func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	if err == nil || p == witness {
 		return err
 	}
-	// The auditor ends when it finds a lie, so its answer may be lost. What it says at its next start is not.
+	// The auditor exits when it finds a lie, so its response may be lost. Run it again to get its error reliably.
 	s.auditor.Kill()
 	_, err = s.Try("audit --once --data %s %s %s", p, s.node.URL, p.flags())
 	return err
 }
 
-// prove has the third party check the evidence that a party has kept.
+// prove checks that party p saved evidence exactly if l expects that, and has the third party verify it.
 func (s *stage) prove(l lie, p party) {
 	dir := s.Path(string(p))
 	files := slices.Concat(rogue.Must(filepath.Glob(dir+"/*/*.evidence")),

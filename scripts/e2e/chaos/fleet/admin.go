@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ask makes one call to the operator's address of a node. question is the body, and the reply goes into
-// answer. Either may be nil.
-func (n *Node) ask(ctx context.Context, method, path string, question, answer any) error {
-	if err := admin(n.DataDir()).Call(ctx, method, path, question, answer); err != nil {
+// callAdmin sends one request to the node's admin socket, and decodes the reply into response. Both request and response may be
+// nil.
+func (n *Node) ask(ctx context.Context, method, path string, request, response any) error {
+	if err := admin(n.DataDir()).Call(ctx, method, path, request, response); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
 	return nil
@@ -26,13 +26,13 @@ func admin(data string) adminrpc.Client {
 	return adminrpc.Client{Server: "node", Address: "unix:" + filepath.Join(data, adminSocket)}
 }
 
-// Overview returns what the node, or the leader that it asks, knows of the cluster.
+// Overview returns the cluster status, as reported by the node or by the leader that it queries.
 func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
 	return Overview(ctx, n.DataDir())
 }
 
-// Overview returns what a node on this machine, or the leader that it asks, knows of the cluster. data is the
-// node's data directory.
+// Overview returns the cluster status, as reported by the local node with the data directory data, or by the leader that it
+// queries.
 func Overview(ctx context.Context, data string) (wire.Overview, error) {
 	var o wire.Overview
 	return o, admin(data).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
@@ -48,7 +48,7 @@ func (n *Node) Remove(ctx context.Context, other *Node) error {
 	return n.ask(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
 }
 
-// Transfer makes another node lead: to, or any voter if to is nil.
+// Transfer transfers leadership to the node to, or to any voter if to is nil.
 func (n *Node) Transfer(ctx context.Context, to *Node) error {
 	name := ""
 	if to != nil {
@@ -57,8 +57,8 @@ func (n *Node) Transfer(ctx context.Context, to *Node) error {
 	return n.ask(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
 }
 
-// Leader returns the leader of the newest term that any node knows, and that term. It returns nil if no node
-// knows a leader.
+// Leader queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node reports
+// a leader.
 func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 	type said struct {
 		overview wire.Overview
@@ -99,8 +99,8 @@ func (n *Node) Ready(ctx context.Context) bool {
 	return err == nil
 }
 
-// Well waits until all nodes are healthy members and ready, and all but the replica have a vote. If ctx is
-// done first, the error says what is missing.
+// WaitHealthy waits until every node is a healthy, ready member, and all but the replica are voters. If ctx is done first, the
+// error names the unmet condition.
 func (f *Fleet) Well(ctx context.Context) error {
 	return retry.Run(ctx, retry.Policy{For: retry.Forever, First: 100 * time.Millisecond}, func() error {
 		if missing := f.missing(ctx); missing != "" {

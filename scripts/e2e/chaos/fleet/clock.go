@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// clockFile says by how many seconds the wall clock of a node is wrong. Only a binary built with the tag
-// chaos reads it.
+// clockFile returns the path of the file that holds the node's wall clock offset, in seconds. Only a binary built with the chaos
+// tag reads it.
 func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") }
 
-// SetClock sets the node's wall clock wrong by this much, forward or, if negative, back. 0 sets it right. The
-// setting survives restarts.
+// SetClock offsets the node's wall clock: forward if by is positive, back if it is negative. 0 restores the correct time. The
+// offset survives restarts.
 func (n *Node) SetClock(by time.Duration) error {
 	next := n.clockFile() + ".new"
 	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", by.Seconds()), 0o600)
 	return errors.Join(err, os.Rename(next, n.clockFile())) // so the node never reads half a file
 }
 
-// builtForChaos reports whether a dcann was built with the tag chaos, which lets its clock be wrong.
+// builtForChaos reports whether the dcann binary was built with the chaos tag, which enables clock faults.
 func builtForChaos(binary string) (bool, error) {
 	info, err := buildinfo.ReadFile(binary)
 	if err != nil {
@@ -37,7 +37,7 @@ func builtForChaos(binary string) (bool, error) {
 	return false, nil
 }
 
-// RemembersClock reports whether the node's data say when its clock was last right.
+// HasClockFile reports whether the node has written raft/clock.json, which records when its clock was last correct.
 func (n *Node) RemembersClock() bool {
 	_, err := os.Stat(filepath.Join(n.DataDir(), "raft", "clock.json"))
 	return err == nil

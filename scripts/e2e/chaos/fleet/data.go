@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// kept is the directory on a node's disk that holds an older copy of its data.
+// savedDir returns the directory on the node's disk in which SaveData puts its copy.
 func (n *Node) kept() string { return filepath.Join(n.dir, "kept") }
 
 // CopyData kills the node and copies its data into a new directory. The caller has to start the node again.
@@ -21,7 +21,7 @@ func (n *Node) CopyData(to string) error {
 	return n.atRest(func() error { return copyData(n.DataDir(), to) })
 }
 
-// KeepData kills the node and keeps a copy of its data for RollBack. The caller has to start the node again.
+// SaveData kills the node and saves a copy of its data for RollBack. The caller has to start the node again.
 func (n *Node) KeepData() error {
 	return n.atRest(func() error {
 		err := copyData(n.DataDir(), n.kept())
@@ -35,8 +35,7 @@ func (n *Node) KeepData() error {
 	})
 }
 
-// RollBack kills the node and replaces its data by the copy that KeepData made. The caller has to start the
-// node again.
+// RollBack kills the node and replaces its data with the copy that SaveData made. The caller has to start the node again.
 func (n *Node) RollBack() error {
 	return n.atRest(func() error {
 		if _, err := os.Stat(n.kept()); err != nil {
@@ -62,7 +61,7 @@ func copyData(from, to string) error {
 	return nil
 }
 
-// syncDisk makes everything durable that was written to the file system of dir.
+// syncDisk flushes all pending writes of the file system that contains dir.
 func syncDisk(dir string) error {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -71,19 +70,18 @@ func syncDisk(dir string) error {
 	return errors.Join(syncFileSystem(f), f.Close())
 }
 
-// ExitUsage is dcann's exit status if it refuses its settings, or the data that they name.
+// ExitUsage is dcann's exit status when it rejects its settings or its data directory.
 const ExitUsage = 2
 
-// End says how a process ended that was run on the wrong data.
+// Exit is the result of a process that was started on the wrong data.
 type End struct {
-	Code int    // the exit status; -1 if it had to be killed
-	Said string // its standard output and error
+	Code int // the exit status; -1 if it had to be killed
+	Said string
 }
 
-// Verdict returns the error with which the process ended by itself. It is empty if the process had to be
-// killed.
+// LastError returns the error message that the process printed as it exited. It is empty if the process had to be killed.
 func (e End) Verdict() string {
-	i := max(strings.LastIndex(e.Said, "dcann: "), strings.LastIndex(e.Said, `"msg":"exiting"`)) // in a log of text or of JSON
+	i := max(strings.LastIndex(e.Said, "dcann: "), strings.LastIndex(e.Said, `"msg":"exiting"`)) // text or JSON log format
 	if e.Code < 0 || i < 0 {
 		return ""
 	}
@@ -97,7 +95,7 @@ func (e End) String() string {
 	return fmt.Sprintf("exit status %d: %s", e.Code, e.Verdict())
 }
 
-// RunOn kills the node and runs it on data that are not its own, until it ends by itself, is ready, or ctx is
+// RunOnForeignData kills the node and runs it on a data directory that is not its own, until it exits, becomes ready, or ctx is
 // done. The caller has to start the node again.
 func (n *Node) RunOn(ctx context.Context, data string) (end End, err error) {
 	err = n.atRest(func() (err error) {
@@ -107,7 +105,7 @@ func (n *Node) RunOn(ctx context.Context, data string) (end End, err error) {
 	return end, err
 }
 
-// Swap kills two nodes and runs each on the data of the other, as RunOn does. The caller has to start both
+// RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnForeignData does. The caller has to start both
 // again.
 func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) {
 	err = a.atRest(func() error {
@@ -126,15 +124,14 @@ func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) 
 	return ofA, ofB, err
 }
 
-// RunClone runs a second process under the name of the node, on a copy of its data and at an address of its
-// own, until it ends by itself or ctx is done. The node itself goes on.
+// RunClone runs a second process with the node's name, on a copy of its data and at a spare address, until that process exits or
+// ctx is done. The original node keeps running.
 func (n *Node) RunClone(ctx context.Context, data string) (End, error) {
 	peer, http := n.fleet.wires.Addresses(elsewhere)
 	return n.runOnce(ctx, elsewhere, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
 }
 
-// runUnready runs a stopped node on data that are not its own, until it ends by itself, is ready, or ctx is
-// done.
+// runUnready runs a stopped node on a data directory that is not its own, until it exits, becomes ready, or ctx is done.
 func (n *Node) runUnready(ctx context.Context, data string) (End, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -149,16 +146,16 @@ func (n *Node) runUnready(ctx context.Context, data string) (End, error) {
 	return n.runOnce(ctx, n.number, "DCANN_DATA="+data)
 }
 
-// runOnce runs the node's program until it ends by itself or ctx is done. place is as for command.
-func (n *Node) runOnce(ctx context.Context, place int, env ...string) (End, error) {
+// runOnce runs dcann serve for the node, unsupervised, until it exits or ctx is done. See command for host and env.
+func (n *Node) runOnce(ctx context.Context, host int, env ...string) (End, error) {
 	log, err := n.openLog()
 	if err != nil {
 		return End{}, err
 	}
 	defer log.Close()
-	cmd := n.command(place, env...)
+	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
-	if cmd.ProcessState == nil { // otherwise the error is the end of ctx
+	if cmd.ProcessState == nil { // if the process started, err only means that ctx is done
 		return End{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)

@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestRollBackRestoresSavedData: RollBack restores the data as KeepData found them. The socket of a killed process does not
-// get in the way.
+// The socket that a killed process leaves behind must not break SaveData or RollBack.
 func TestRollBackRestoresSavedData(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)
@@ -62,7 +61,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 	}
 }
 
-// TestVerdictIsLastPrintedError: the last error that a process prints is its verdict. A process that was killed has none.
+// A process that was killed has no last error.
 func TestVerdictIsLastPrintedError(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"

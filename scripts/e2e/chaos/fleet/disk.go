@@ -16,27 +16,26 @@ import (
 // MinFree is how much disk space the nodes are told to keep free, in bytes.
 const MinFree = 16 << 20
 
-// diskSize is the size of a node's file system, in bytes. The file that holds it takes only as much space as
-// is written.
+// diskSize is the size of a node's file system, in bytes. The image file is sparse.
 const diskSize = 4 << 30
 
 // disk is an ext4 file system in a file.
 type disk struct {
 	mount, image string
 
-	// thaw takes mu. So a goroutine that holds mu must not write to the frozen disk: it would wait for ever.
+	// thaw locks mu, so a goroutine that holds mu must not write to the frozen disk: it would deadlock.
 	mu     sync.Mutex
 	frozen bool
 
 	cancelThaw func() // set while frozen
 }
 
-// Requests of ioctl that golang.org/x/sys does not name (linux/fs.h, fs/ext4/ext4.h).
+// These are ioctl constants that golang.org/x/sys does not define (linux/fs.h, fs/ext4/ext4.h).
 const (
 	fiFreeze     = 0xc0045877
 	fiThaw       = 0xc0045878
 	ext4Shutdown = 0x8004587d
-	noLogFlush   = 2 // lose everything that is not on the disk yet
+	noLogFlush   = 2 // shut down without flushing pending writes
 )
 
 // newDisk makes a file system of size bytes, and mounts it.
@@ -55,9 +54,9 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// attach mounts the file system, and checks that it can be written. The kernel mounts the previous instance
-// again as long as anything holds it, even a process that was just looking up a path in it. After a power
-// cut, that instance is shut down and every call in it fails. So attach tries again.
+// attach mounts the file system, and retries until it is writable. While anything still holds the previous mount, even a process
+// that is only looking up a path in it, the kernel reuses that instance. After a power cut that instance is shut down, and every
+// call on it fails.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -165,7 +164,7 @@ func (d *disk) powerCut() error {
 
 func (d *disk) ballast() string { return filepath.Join(d.mount, "ballast") }
 
-// fill takes space until only left bytes are free.
+// fill allocates a ballast file so that only left bytes remain free.
 func (d *disk) fill(left int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -213,7 +212,7 @@ func (d *disk) free() error {
 	return errors.Join(dir.Sync(), dir.Close()) // otherwise a power cut brings the ballast back
 }
 
-// FillDisk takes disk space until only left bytes are free. FreeDisk ends that.
+// FillDisk allocates disk space until only left bytes are free. FreeDisk releases it.
 func (n *Node) FillDisk(left int64) error { return n.disk.fill(left) }
 
 // FreeDisk gives back the space that FillDisk took.
@@ -222,7 +221,7 @@ func (n *Node) FreeDisk() error { return n.disk.free() }
 // FreezeDisk makes every write wait until ThawDisk.
 func (n *Node) FreezeDisk() error { return n.disk.freeze() }
 
-// ThawDisk ends a FreezeDisk.
+// ThawDisk undoes FreezeDisk.
 func (n *Node) ThawDisk() error { return n.disk.thaw() }
 
 // PowerCut kills the node, and its disk loses everything that was not synced. The caller has to start the

@@ -48,7 +48,6 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 	return socket
 }
 
-// TestCutDropsOnlyTrafficBetweenTwoNodes: a cut cable loses what one node sends to another, and nothing else.
 func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	t.Parallel()
 	sitetest.SkipIfShort(t)
@@ -62,7 +61,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	a := listenIn(t, n, 0)
 	b := listenIn(t, n, 1)
 
-	// UDP needs no answer, so each direction is seen by itself.
+	// UDP needs no reply, so each direction is tested on its own.
 	arrives := func(from, to net.PacketConn, word string) bool {
 		_, _ = from.WriteTo([]byte(word), to.LocalAddr())
 		_ = to.SetReadDeadline(time.Now().Add(300 * time.Millisecond))
@@ -111,7 +110,6 @@ func testDisk(t *testing.T) *disk {
 	return d
 }
 
-// TestPowerCutDropsUnsyncedData: after a power cut, synced data are there and data that were not synced are gone.
 func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
@@ -142,9 +140,8 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	}
 }
 
-// TestDiskIsWritableAfterPowerCutWithSecondMount checks that the file system can be written after a power cut, even if
-// something kept it mounted for a moment longer. Until then, the kernel mounts the same broken instance again, in which
-// every call fails.
+// TestDiskIsWritableAfterPowerCutWithSecondMount holds a bind mount during a power cut. Until that mount is released, the kernel
+// remounts the same shut-down instance, on which every call fails.
 func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
@@ -171,7 +168,6 @@ func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	}
 }
 
-// TestFrozenDiskBlocksAndFullDiskFailsWrites: writes to a frozen disk wait, and writes to a full disk fail.
 func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)

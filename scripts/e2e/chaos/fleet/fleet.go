@@ -21,18 +21,18 @@ const Country = registry.Country("xa")
 // Voters is the number of founding members. The node after them is the replica.
 const Voters = 3
 
-// elsewhere is the number of a place in the network that no node has. The nodes have the numbers below it.
+// spareHost is the number of a network host that no node uses. The nodes have the lower numbers.
 const elsewhere = Voters + 1
 
-// Config says what the nodes get.
+// Config describes the environment in which the nodes run.
 type Config struct {
 	Wires bool         // a network namespace for each node: needs root
 	Disks bool         // a file system for each node: needs root
-	Env   []string     // further variables of the nodes
-	Log   *slog.Logger // for nodes that end by themselves; may be nil
+	Env   []string     // extra environment variables for all nodes
+	Log   *slog.Logger // logs unexpected node exits; may be nil
 
-	Init        []string // further arguments of dcann cluster init
-	MemoryBytes int64    // the limit of each node, or 0 for none: needs root
+	Init        []string // extra arguments for dcann cluster init
+	MemoryBytes int64    // memory limit per node, or 0 for none: needs root
 }
 
 // Fleet is the nodes and the network between them. Its methods are safe for concurrent use.
@@ -41,12 +41,12 @@ type Fleet struct {
 	config Config
 	wires  Wires
 	nodes  []*Node
-	clocks bool // whether they can be set wrong
+	clocks bool // whether the binary supports clock faults
 	quit   chan struct{}
-	guards sync.WaitGroup // supervisors and copiers of logs
+	guards sync.WaitGroup // the goroutines that supervise processes and copy server logs
 }
 
-// New sets everything up at an empty site, but starts no node. All is removed when the test ends.
+// New sets up a fleet at an empty site, but starts no node. Everything is removed when the test ends.
 func New(s *sitetest.Site, c Config) *Fleet {
 	s.T.Helper()
 	s.KeepLogs()
@@ -76,7 +76,7 @@ func New(s *sitetest.Site, c Config) *Fleet {
 	return f
 }
 
-// provision gives a node its disk and its memory.
+// provision sets up a node's disk, environment and memory limit.
 func (f *Fleet) provision(n *Node) {
 	s := f.site
 	n.dir = s.Path(n.Name)
@@ -93,7 +93,7 @@ func (f *Fleet) provision(n *Node) {
 		})
 	}
 
-	// All clients have the same address, so the limits for one address are off.
+	// All clients share one IP address, so the per-address rate limits are disabled.
 	n.site = s.With("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", LogBytes),
 		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
 	if f.clocks {
@@ -117,7 +117,7 @@ func (f *Fleet) VoterNodes() []*Node { return f.nodes[:Voters] }
 // Replica returns the node that never votes.
 func (f *Fleet) Replica() *Node { return f.nodes[Voters] }
 
-// HasWires reports whether cables can be cut.
+// HasNamespaces reports whether each node has its own network namespace, so that links can be cut.
 func (f *Fleet) HasWires() bool { return f.config.Wires }
 
 // HasDisks reports whether the nodes have file systems of their own.
@@ -132,19 +132,18 @@ func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
-// NodeCommand runs dcann cluster what --admin …, with the operator's address of n.
+// NodeCommand runs "dcann cluster" with the given subcommand against n's admin socket.
 func (f *Fleet) NodeCommand(ctx context.Context, n *Node, what string, args ...string) (string, error) {
 	return f.Command(ctx, append([]string{"cluster", what, "--admin", n.admin()}, args...)...)
 }
 
-// Cut loses everything that the node from sends to the node to, until Mend. It needs Config.Wires.
+// Cut drops all packets in one direction between two nodes, until Mend. It needs Config.Namespaces.
 func (f *Fleet) Cut(from, to *Node) error { return f.wires.Cut(from.number, to.number) }
 
-// Mend ends a Cut.
+// Mend restores a link that Cut has cut.
 func (f *Fleet) Mend(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
 
-// Heal mends all cables and disks, continues frozen nodes, sets all clocks right, and starts every node that
-// does not run.
+// Heal restores all links and disks, resumes frozen nodes, resets all clocks, and starts every node that is down.
 func (f *Fleet) Heal(ctx context.Context) error {
 	var errs []error
 	for _, n := range f.nodes {
@@ -164,7 +163,7 @@ func (f *Fleet) Heal(ctx context.Context) error {
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// stop ends all nodes, whatever state they are in.
+// stop kills all nodes, whatever state they are in.
 func (f *Fleet) stop() {
 	close(f.quit)
 	for _, n := range f.nodes {

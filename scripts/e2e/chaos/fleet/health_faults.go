@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// AbortDisk makes the node's file system refuse all writes, as the kernel does after an error. PowerCut ends that.
+// AbortDisk makes the node's file system reject all writes, as the kernel does after an error. PowerCut remounts it, which clears
+// the fault.
 func (n *Node) AbortDisk() error {
 	if _, err := run("mount", "-o", "remount,abort", n.dir); err != nil {
 		return err
@@ -25,7 +26,8 @@ func (n *Node) AbortDisk() error {
 	return nil
 }
 
-// StarveOfDescriptors keeps the present process from opening any file or connection, or lets it again.
+// StarveOfDescriptors sets the running process's file descriptor limit to 0, so that it can open no file or connection. If starve
+// is false, it lifts the limit.
 func (n *Node) StarveOfDescriptors(starve bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -42,14 +44,14 @@ func (n *Node) StarveOfDescriptors(starve bool) error {
 		}
 		err = descriptorLimit(n.process.Pid(), &limit, nil)
 	}
-	if errors.Is(err, unix.ESRCH) { // it has just ended
+	if errors.Is(err, unix.ESRCH) { // the process has just exited
 		return nil
 	}
 	return err
 }
 
-// BlockPort loses all that the node sends from its port for other nodes, as a firewall does. The node can still call
-// the others. It needs Config.Wires.
+// BlockPort drops all packets sent from the node's peer port, as a firewall would. The node can still dial its peers. It needs
+// Config.Namespaces.
 func (n *Node) BlockPort() (undo func() error, _ error) {
 	spaces, ok := n.fleet.wires.(*namespaces)
 	if !ok {
@@ -63,7 +65,8 @@ func (n *Node) BlockPort() (undo func() error, _ error) {
 	return func() error { return rule("del") }, rule("add")
 }
 
-// RestartWith restarts the node with another content in a file of its settings. undo restarts it with the old one.
+// RestartWith edits one of the node's configuration files and restarts the node. undo restores the file and restarts the node
+// again.
 func (n *Node) RestartWith(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
 	path := n.fleet.site.Path(filepath.Join("d", n.Name, file))
 	old, err := os.ReadFile(path)

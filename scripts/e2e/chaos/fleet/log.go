@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// logPipeSize is the size of the pipe for a node's log, in bytes. It holds only a few lines.
+// logPipeSize is the size of the pipe for a node's server log, in bytes. It holds only a few lines.
 const logPipeSize = 4 << 10
 
 // LogFile returns the file with everything that the node's processes have written to standard output and
@@ -19,8 +19,7 @@ func (n *Node) openLog() (*os.File, error) {
 	return os.OpenFile(n.LogFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 }
 
-// pipeLog makes a pipe for the log of one process. What is written to the pipe is copied to LogFile, until
-// the pipe is closed.
+// pipeLog returns a pipe for the server log of one process, and copies from it to LogFile until it is closed.
 func (n *Node) pipeLog() (*os.File, error) {
 	file, err := n.openLog()
 	if err != nil {
@@ -38,7 +37,7 @@ func (n *Node) pipeLog() (*os.File, error) {
 		defer file.Close()
 		defer r.Close()
 		for err := os.ErrDeadlineExceeded; errors.Is(err, os.ErrDeadlineExceeded); {
-			n.reading.Lock() // taken again and again, so that StallLog gets it
+			n.reading.Lock() // released every 20 ms, so that StallLog can acquire it
 			_ = r.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 			_, err = io.Copy(file, r)
 			n.reading.Unlock()
@@ -47,17 +46,17 @@ func (n *Node) pipeLog() (*os.File, error) {
 	return w, nil
 }
 
-// StallLog stops the reading of the node's log until ReadLog. It also fills the pipe, so that the node's next
-// write to its log waits.
+// StallLog stops draining the node's server log until ResumeLog. It also fills the pipe, so that the node's next log write
+// blocks.
 func (n *Node) StallLog() {
 	n.reading.Lock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if log := n.log; log != nil {
-		blank := bytes.Repeat([]byte("\n"), logPipeSize+1) // one byte too many, so that this write waits, too
+		blank := bytes.Repeat([]byte("\n"), logPipeSize+1) // one byte more than fits, so that this write blocks too
 		n.fleet.guards.Go(func() { _, _ = log.Write(blank) })
 	}
 }
 
-// ReadLog ends a StallLog.
+// ResumeLog undoes StallLog.
 func (n *Node) ReadLog() { n.reading.Unlock() }

@@ -30,16 +30,16 @@ type Node struct {
 	Replica bool
 	Env     []string // settings of this node alone; set them before Start
 
-	disks   sync.Mutex // held while atRest works on the data
-	reading sync.Mutex // held while the log is read, and by StallLog; taken before mu
+	disks   sync.Mutex // held while whileStopped works on the data
+	reading sync.Mutex // held while the server log is copied, and by StallLog; lock before mu
 
 	mu      sync.Mutex
-	wanted  bool          // whether to start it again when it ends
-	held    int           // calls of atRest under way; the node is started after the last
+	wanted  bool          // whether to restart the node when it exits
+	held    int           // whileStopped calls in progress; the node starts only after the last
 	process *proc.Process // nil while none runs
 	log     *os.File      // the pipe that the process writes its log to
-	gone    chan struct{} // closed when the process has ended, and is forgotten here
-	killed  *proc.Process // the last one that Kill or Stop has ended, or is ending
+	gone    chan struct{} // closed once the process has exited and process is nil
+	killed  *proc.Process // the last process that Kill or Stop has signalled
 	exits   map[string]int
 }
 
@@ -47,14 +47,14 @@ type Node struct {
 // systemd unit.
 const restartDelay = 200 * time.Millisecond
 
-// LogBytes is how much of the Raft log the nodes are told to keep, in bytes. It is so little that the log is
-// cut all the time, and that a node which was away for some seconds must be sent the whole state.
+// LogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
+// node that was down for a few seconds needs a full snapshot.
 const LogBytes = 1 << 20
 
 // URL returns the address for clients.
 func (n *Node) URL() string { return "http://" + n.HTTP }
 
-// ConfigFile returns the node's settings, as dcann cluster init has written them.
+// ConfigFile returns the path of the node's configuration file, which dcann cluster init wrote.
 func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.InitDir(), n.Name, "node.yaml") }
 
 // DataDir returns the node's data directory.
@@ -62,10 +62,10 @@ func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
 
 func (n *Node) admin() string { return "unix:" + filepath.Join(n.DataDir(), adminSocket) }
 
-// adminSocket is the operator's socket in a node's data directory.
+// adminSocket is the file name of the admin socket in a node's data directory.
 const adminSocket = "admin.sock"
 
-// Start starts the node unless it runs. From then on, the node is started again whenever it ends by itself.
+// Start starts the node unless it is running. From then on, the node is restarted whenever it exits on its own.
 func (n *Node) Start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -99,14 +99,14 @@ func (n *Node) spawn() error {
 	return nil
 }
 
-// command returns a command that runs the node's program. place is the number of the node in whose network it
-// runs, usually this node's own. env overrides the settings that every process of the node gets.
-func (n *Node) command(place int, env ...string) *exec.Cmd {
-	s := n.site.Under(n.fleet.wires.Prefix(place)...).With(slices.Concat(n.fleet.config.Env, n.Env, env)...)
+// command returns the node's dcann serve command. host is the number of the network host on which it runs, usually n.number. env
+// overrides the node's usual environment.
+func (n *Node) command(host int, env ...string) *exec.Cmd {
+	s := n.site.Under(n.fleet.wires.Prefix(host)...).With(slices.Concat(n.fleet.config.Env, n.Env, env)...)
 	return s.CommandOf(s.Program, "serve", "--config", n.ConfigFile())
 }
 
-// supervise waits for the end of a process, and starts the next one if the node is to go on.
+// supervise waits for p to exit, and restarts the node unless it was stopped on purpose.
 func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 	<-p.Done()
 	p.Close()
@@ -142,8 +142,8 @@ func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 	}
 }
 
-// Kill ends the process with SIGKILL, and waits until it is gone. The node stays down until Start. Kill
-// reports whether a process ran.
+// Kill sends SIGKILL to the process, and waits for it to exit. The node stays down until Start. Kill reports whether a process
+// was running.
 func (n *Node) Kill() bool {
 	p, gone := n.expectExit()
 	if p == nil {
@@ -169,7 +169,8 @@ func (n *Node) Stop() error {
 	return nil
 }
 
-// expectExit tells the supervisor that the caller ends the process, which is nil if none runs.
+// expectExit tells the supervisor that the caller is about to end the process, and returns the process, or nil if none is
+// running.
 func (n *Node) expectExit() (p *proc.Process, gone <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -178,8 +179,7 @@ func (n *Node) expectExit() (p *proc.Process, gone <-chan struct{}) {
 	return n.process, n.gone
 }
 
-// Freeze stops the process with SIGSTOP, until Continue. It reports whether there is a process and it has
-// stopped.
+// Freeze suspends the process with SIGSTOP, until Continue. It reports whether a process was running and is now suspended.
 func (n *Node) Freeze() bool {
 	if !n.signal(syscall.SIGSTOP) {
 		return false
@@ -193,7 +193,7 @@ func (n *Node) Freeze() bool {
 	return false
 }
 
-// Continue ends a Freeze.
+// Continue resumes the process after Freeze.
 func (n *Node) Continue() { n.signal(syscall.SIGCONT) }
 
 func (n *Node) signal(s syscall.Signal) bool {
@@ -213,25 +213,25 @@ func (n *Node) stopped() bool {
 		return false
 	}
 
-	fields, _ := n.process.Stat() // none if it has just ended
+	fields, _ := n.process.Stat() // empty if the process has just exited
 	return len(fields) > 0 && fields[0] == "T"
 }
 
-// Exits returns how the node's processes have ended by themselves, and how often.
+// Exits returns the number of unexpected exits of the node's processes, by exit status.
 func (n *Node) Exits() map[string]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.exits)
 }
 
-// Wipe kills the node and removes its data. If another fault starts the node meanwhile, it starts when the
-// data are gone.
+// Wipe kills the node and removes its data. If another fault calls Start meanwhile, the start is deferred until the data is
+// removed.
 func (n *Node) Wipe() error {
 	return n.atRest(func() error { return os.RemoveAll(n.DataDir()) })
 }
 
-// atRest kills the node and calls do, while the node cannot be started. Only one do runs at a time. If Start
-// was called meanwhile, atRest then starts the node.
+// whileStopped kills the node and calls do, during which the node cannot start. Calls of do are serialised. If Start was called
+// meanwhile, whileStopped starts the node afterwards.
 func (n *Node) atRest(do func() error) error {
 	n.mu.Lock()
 	n.held++
@@ -251,7 +251,7 @@ func (n *Node) atRest(do func() error) error {
 	return errors.Join(err, n.spawn())
 }
 
-// MostMemory returns the most memory that the present process has used so far, in bytes of RAM.
+// PeakMemory returns the peak RAM use of the running process, in bytes.
 func (n *Node) MostMemory() (int64, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -262,8 +262,8 @@ func (n *Node) MostMemory() (int64, error) {
 	return n.process.PeakMemory()
 }
 
-// Dying reports whether the process is ending, and only threads are left that wait in the kernel for the
-// disk. Nothing can end these until the disk works again.
+// ExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.
+// Nothing can kill them until the disk works again.
 func (n *Node) Dying() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -280,7 +280,7 @@ func (n *Node) Dying() bool {
 		if err != nil { // the thread has just ended
 			continue
 		}
-		_, after, _ := bytes.Cut(text, []byte(") ")) // no thread's name contains this
+		_, after, _ := bytes.Cut(text, []byte(") ")) // no thread name contains ") "
 		if len(after) == 0 || !bytes.ContainsRune([]byte("ZXD"), rune(after[0])) {
 			return false
 		}

@@ -20,7 +20,7 @@ func setPipeSize(pipe *os.File, size int) error {
 	return err
 }
 
-// descriptorLimit sets or gets another process's limit of open files.
+// descriptorLimit sets or gets another process's open file limit.
 func descriptorLimit(pid int, set, get *unix.Rlimit) error {
 	return unix.Prlimit(pid, unix.RLIMIT_NOFILE, set, get)
 }

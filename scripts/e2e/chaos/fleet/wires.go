@@ -16,21 +16,20 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// Wires is the network between the nodes. Nodes are numbered from 0.
+// Network connects the nodes, which are numbered from 0.
 type Wires interface {
 	// Addresses returns where a node listens for other nodes, and for clients.
 	Addresses(node int) (peer, http string)
-	// Prefix returns the words before a command that runs in the network of the node.
+	// Prefix returns the command prefix that runs a program in the node's network namespace.
 	Prefix(node int) []string
 	Cut(from, to int) error
 	Mend(from, to int) error
 }
 
-// loopback is one network for all nodes, in which no cable can be cut. It lists the nodes' addresses, two for
-// each.
+// loopback is a Network on the loopback interface, in which no link can be cut. It holds two addresses for each node.
 type loopback []string
 
-// newLoopback reserves the ports, so that a node finds its own free after a restart.
+// newLoopback reserves the ports, so that they are still free when a node restarts.
 func newLoopback(s *sitetest.Site, nodes int) loopback {
 	found := make(loopback, 2*nodes)
 	host := testkit.Loopback()
@@ -48,7 +47,7 @@ func (loopback) Mend(int, int) error { return errors.New("loopback: nothing to m
 
 // namespaces gives each node a network namespace. All are on one bridge, and so are the clients.
 type namespaces struct {
-	prefix string // of all names; short, since an interface's name has at most 15 characters
+	prefix string // starts every name; short, since an interface name has at most 15 characters
 	subnet string // the first three bytes of all addresses
 	nodes  int
 }
@@ -107,8 +106,8 @@ func (n *namespaces) ip(i int) string   { return fmt.Sprintf("%s.%d", n.subnet, 
 
 func (n *namespaces) Addresses(i int) (string, string) { return n.ip(i) + ":7500", n.ip(i) + ":7400" }
 
-// Prefix enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted,
-// in a place where they cannot be unmounted.
+// Prefix enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted in a new mount
+// namespace, where they cannot be unmounted.
 func (n *namespaces) Prefix(i int) []string {
 	return []string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}
 }
@@ -127,7 +126,7 @@ func (n *namespaces) Mend(from, to int) error {
 	return err
 }
 
-// remove removes everything that was made. After a failure, that may not be all.
+// remove deletes the namespaces and the bridge. It skips any that a failed build did not create.
 func (n *namespaces) remove() error {
 	var errs []error
 	for i := range n.nodes {
@@ -148,7 +147,8 @@ func run(name string, args ...string) (string, error) {
 	return proc.Check(context.Background(), exec.Command(name, args...))
 }
 
-// NewWires returns a network for so many nodes, until the test ends: in namespaces, which takes root, or on loopback.
+// NewNetwork returns a network for the given number of nodes, which lasts until the test ends. If netns is set, it uses network
+// namespaces, which need root. Otherwise it uses loopback.
 func NewWires(s *sitetest.Site, nodes int, netns bool) Wires {
 	if netns {
 		return newNamespaces(s.T, nodes)

@@ -19,9 +19,9 @@ import (
 // auditors is how many subjects are checked at a time.
 const auditors = 16
 
-// Audit runs after all faults were repaired. It checks that every node holds everything that was
-// acknowledged. What a node lacks is reported to Config.Violation. For history.Judge, it adds a last
-// linearizable read at each node to every subject. The error says that a node did not answer.
+// Audit runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
+// ones to Config.Violation. It also appends a final linearizable read at each node to every subject's history, for history.Judge.
+// It returns an error if a node does not respond.
 func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
@@ -36,7 +36,7 @@ func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// auditor is the client number of the last reads.
+// auditor is the client number under which Audit records its final reads.
 const auditor = 1 << 20
 
 func (l *Load) audit(ctx context.Context, s *history.Subject) error {
@@ -65,7 +65,7 @@ func (l *Load) audit(ctx context.Context, s *history.Subject) error {
 	return nil
 }
 
-// lastRead makes one linearizable read. It tries several times, since a busy node may refuse for a while.
+// lastRead makes one linearizable read. It retries, since a busy node may reject requests for a while.
 func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *history.Event) error {
 	for range 5 {
 		*e = history.Event{Client: auditor}

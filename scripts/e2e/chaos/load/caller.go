@@ -29,13 +29,13 @@ type Node struct {
 type caller struct {
 	http  *http.Client
 	start time.Time
-	owed  map[string]*atomic.Int64 // requests that each node has not answered yet; the map never changes
+	owed  map[string]*atomic.Int64 // requests in flight, by node name; the map itself never changes
 }
 
 // errNotSent is the error of a call that certainly reached no node.
 var errNotSent = errors.New("not sent")
 
-// brokenAnswer is the error for an answer that no node may give.
+// invalidResponse is the error for a response that no correct node may send.
 type brokenAnswer struct{ detail string }
 
 func (b *brokenAnswer) Error() string { return b.detail }
@@ -60,8 +60,8 @@ func (c *caller) waiting(n Node) int64 { return c.owed[n.Name].Load() }
 
 func (c *caller) now() time.Duration { return time.Since(c.start) }
 
-// skew returns how far the wall clock has been put forward since the start. Some machines set it all the
-// time.
+// skew returns how far the wall clock has moved ahead of the monotonic clock since the start. Some machines adjust their wall
+// clock constantly.
 func (c *caller) skew() time.Duration {
 	now := time.Now()
 	return now.Round(0).Sub(c.start.Round(0)) - now.Sub(c.start)
@@ -87,7 +87,7 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	return nil
 }
 
-// read asks for a record, and records the call in e.
+// read fetches a record, and records the call in e.
 func (c *caller) read(
 	ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.Event,
 ) error {
@@ -113,7 +113,7 @@ func (c *caller) read(
 	return nil
 }
 
-// history returns all operations that a node has of a record.
+// history returns all of a record's operations that node n holds.
 func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[registry.OpID]wire.HistoryEntry, error) {
 	var e history.Event
 	var page wire.History
@@ -135,12 +135,11 @@ func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[regis
 	return ops, nil
 }
 
-// maxAnswer limits the size of an answer, in bytes. It is far more than any answer about these passports
-// needs.
+// maxResponseBytes limits the size of a response. It is far above what these passports need.
 const maxAnswer = 4 << 20
 
-// call makes one request, and records it in e. The error is errNotSent, a *brokenAnswer or nil: every other
-// failure is an outcome.
+// call sends one request, and records it in e. The error is errNotSent, an *invalidResponse or nil: every other failure is
+// recorded in e.Outcome.
 func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.Event, answer any) error {
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness

@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Counts says what the clients have done so far. Its maps belong to the caller.
+// Counts is a snapshot of the clients' statistics. Its maps belong to the caller.
 type Counts struct {
-	// Calls counts calls by their kind (Kinds) and by how they ended.
+	// Calls is the number of calls by kind (see CallKinds), and then by outcome.
 	Calls map[string]map[string]int
-	// Acknowledged is how many calls got the answer that their operation is stored.
+	// Acknowledged is the number of writes that a node acknowledged.
 	Acknowledged int
 	NotSent      int // calls that reached no node
 	// LongestGap is the longest time without an acknowledged write, and GapAt is when it ended.
@@ -24,7 +24,7 @@ type Counts struct {
 type counts struct {
 	mu sync.Mutex
 	Counts
-	last time.Duration // of the last acknowledgement
+	last time.Duration // time of the last acknowledgement
 }
 
 func (c *counts) add(n *int) {
@@ -76,7 +76,7 @@ func (c *counts) snapshot() Counts {
 	return s
 }
 
-// Kinds returns the keys of Counts.Calls, in the order of the summary.
+// CallKinds returns the keys of Counts.Calls, in the order in which the summary prints them.
 func Kinds() []string {
 	b := string(wire.Bounded)
 	s := string(wire.Stale)

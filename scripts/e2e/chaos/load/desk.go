@@ -12,48 +12,49 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How long a passport is used. porcupine would need long for a much longer history.
+// These limits keep each passport's history short, because porcupine is slow on long histories.
 const (
 	clientsPerDesk = 3
-	probesPerDesk  = 4 // reads under way that no client waits for
+	probesPerDesk  = 4 // background reads in flight, which no client waits for
 	maxEvents      = 45
 	maxAge         = 12 * time.Second
 )
 
-// How long a client waits for an answer. A read waits longer than a leader is frozen. So it is among the
-// first calls that this leader answers when it comes back.
+// These are the clients' request timeouts. The read timeout is longer than a leader freeze, so pending reads are among the first
+// requests that the leader serves when it resumes.
 const (
 	writePatience = 4 * time.Second
 	readPatience  = 6 * time.Second
 )
 
-// file is the passport that a desk works on, and everything that was recorded about it.
+// file is the passport that a desk works on, with its recorded history.
 type file struct {
 	holder *holder
 	began  time.Duration
 
 	mu     sync.Mutex
-	busy   int // calls about it that are under way
+	busy   int // calls in flight for this passport
 	closed bool
 	events []history.Event
-	// head and seq are the newest that any client has seen. The create has seq 0.
+	// head and seq identify the newest operation that any client has seen. The create has seq 0.
 	exists bool
 	head   registry.OpID
 	seq    uint64
 	sent   []*registry.Operation // every operation that was submitted, the create first
 }
 
-// desk is a few clients that compete for one passport at a time.
+// desk is a small group of clients that compete for one passport at a time.
 type desk struct {
 	load   *Load
-	first  int           // its first client's number; the numbers of its probes follow those of its clients
-	probes chan struct{} // holds one element for each probe under way
+	first  int           // number of its first client; the probes are numbered after the clients
+	probes chan struct{} // semaphore: one element for each probe in flight
 
 	mu      sync.Mutex
 	current *file
 }
 
-// take returns the current passport, or a new one if that is used up. Each take needs one leave.
+// take returns the current passport, or a new one if the current one has reached its limits. The caller must call leave
+// afterwards.
 func (d *desk) take() (*file, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -84,8 +85,8 @@ func (f *file) enter(now time.Duration) bool {
 	return true
 }
 
-// leave records what a client saw. If the passport is closed and this was the last call about it, leave
-// returns the subject.
+// leave ends a call and records its event, if e is not nil. If the passport is closed and no other call is in flight, leave
+// returns the finished history.
 func (f *file) leave(e *history.Event) *history.Subject {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -112,8 +113,8 @@ func (f *file) learn(e *history.Event) {
 	}
 }
 
-// close lets no further client use the passport. It returns the subject if no call about it is under way.
-// Otherwise the last leave returns it.
+// close stops further calls on the passport. It returns the finished history if no call is in flight. Otherwise the last call of
+// leave returns it.
 func (f *file) close() *history.Subject {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -132,9 +133,9 @@ type client struct {
 	desk   *desk
 	number int
 	random *rand.Rand
-	// index is the highest Dcann-Index of the client's own writes. Some of its reads wait for it.
+	// index is the highest Dcann-Index of the client's own writes. Some reads send it as min_index.
 	index uint64
-	// pending is an operation whose outcome the client does not know. The field of is its passport.
+	// pending is an operation whose outcome is unknown, and c.of is the passport that it belongs to.
 	pending *registry.Operation
 	of      *file
 }
@@ -183,9 +184,9 @@ func (d *desk) leave(f *file, e *history.Event) {
 	}
 }
 
-// probe reads what was just written, mostly at the node that is slowest to answer. This may be a leader that
-// was frozen or cut off, and does not know yet that another node was elected. The client goes on meanwhile,
-// and writes what such a leader would miss. The client must have taken f.
+// probe starts a background read of the passport that was just written, usually at the slowest node. That node may be a frozen or
+// partitioned leader that has not yet learned of a new election. Meanwhile the client makes more writes, which such a leader
+// would miss. The caller must have obtained f from take.
 func (c *client) probe(f *file) {
 	d := c.desk
 	select {
@@ -231,7 +232,7 @@ func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 
 	dice := c.random.IntN(100)
 	switch {
-	case c.pending != nil && dice < 60: // to find out its outcome
+	case c.pending != nil && dice < 60: // resubmit, to learn the outcome
 		return c.submit(ctx, n, c.pending, e)
 	case !exists && dice < 70:
 		return c.submit(ctx, n, f.holder.create, e)

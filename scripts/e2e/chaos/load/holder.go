@@ -9,8 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// MaxOperations is how many operations a passport may have within an hour. The desks stay
-// within it. So a refusal because of a quota is always wrong.
+// MaxOperations is a passport's hourly operation quota. The desks stay within it, so a quota error is always a bug.
 const MaxOperations = 10
 
 // holder signs the operations of one passport. It is safe for concurrent use.
@@ -30,7 +29,7 @@ func newHolder(country registry.Country) (*holder, error) {
 	return h, nil
 }
 
-// NewCreate signs the create of a passport that no desk works on.
+// NewCreate returns a signed create operation for a new passport, which the load's clients do not use.
 func NewCreate(country registry.Country) (*registry.Operation, error) {
 	h, err := newHolder(country)
 	if err != nil {
@@ -39,8 +38,8 @@ func NewCreate(country registry.Country) (*registry.Operation, error) {
 	return h.create, nil
 }
 
-// update signs a change on top of the operation prev, whose seq is seq. Every change has new decoys, so no
-// two are the same.
+// update signs an update that follows the operation prev, whose sequence number is seq. Every update has fresh decoys, so no two
+// are equal.
 func (h *holder) update(prev registry.OpID, seq uint64) (*registry.Operation, error) {
 	op, err := registry.Content{Act: registry.Update, ID: h.create.ID, Prev: prev, Seq: seq + 1, Iat: time.Now().Unix(), Record: h.record()}.Sign(h.key)
 	if err != nil {

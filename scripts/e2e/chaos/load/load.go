@@ -16,20 +16,19 @@ import (
 type Config struct {
 	Country registry.Country
 	Nodes   []Node
-	// Desks is how many passports are used at a time. Rate is how many calls begin in a second, over all
-	// clients.
+	// Desks is the number of passports in use at a time. Rate is the total number of calls per second.
 	Desks int
 	Rate  float64
 	Seed  uint64
-	Start time.Time // when the run began: the times of events count from here
+	Start time.Time // start of the run; event times are relative to it
 
-	// Done gets every passport about which no more calls are made. Violation gets broken answers, and what
-	// Audit finds. Both may be called by many goroutines at once.
+	// Done receives a passport's history after its last call. Violation receives invalid responses and Audit's findings. Both may
+	// be called concurrently.
 	Done      func(*history.Subject)
 	Violation func(history.Violation)
 }
 
-// Load is all clients. Make it with New, and run it once.
+// Load runs all the clients. Create it with New, and call Run once.
 type Load struct {
 	config Config
 	caller *caller
@@ -48,8 +47,8 @@ func New(c Config) *Load {
 	return l
 }
 
-// Run lets the clients work until ctx is done. It returns when all calls have ended and the last passports
-// are handed over.
+// Run runs the clients until ctx is done. It returns after all calls have ended and the last histories have been passed to
+// Config.Done.
 func (l *Load) Run(ctx context.Context) error {
 	pacing, stop := context.WithCancel(context.Background())
 	var paced sync.WaitGroup
@@ -86,11 +85,11 @@ func (l *Load) Run(ctx context.Context) error {
 // Counts returns what the clients have done so far.
 func (l *Load) Counts() Counts { return l.count.snapshot() }
 
-// crowded is how many requests a node may leave unanswered before most clients choose another one.
+// crowded is the number of requests in flight at a node above which most clients choose another node.
 const crowded = 12
 
-// node picks a random node, but seldom one that leaves many requests unanswered. Otherwise all clients would
-// soon wait for that node.
+// node picks a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be blocked on a
+// stalled node.
 func (l *Load) node(r *rand.Rand) Node {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if l.caller.waiting(n) > crowded && r.IntN(5) > 0 {
@@ -99,7 +98,7 @@ func (l *Load) node(r *rand.Rand) Node {
 	return n
 }
 
-// slowest picks the node with the most unanswered requests, or sometimes any node.
+// slowest picks the node with the most requests in flight, or a random node one time in four.
 func (l *Load) slowest(r *rand.Rand) Node {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if r.IntN(4) == 0 {
@@ -113,8 +112,7 @@ func (l *Load) slowest(r *rand.Rand) Node {
 	return n
 }
 
-// pace lets calls begin at a steady rate. Permits that nobody takes are lost, so that no flood of calls
-// follows a stall.
+// pace is a rate limiter for calls. Unused permits are dropped, so that no burst follows a stall.
 type pace struct {
 	every  time.Duration
 	permit chan struct{}

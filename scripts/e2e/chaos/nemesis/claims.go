@@ -7,21 +7,21 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// claims keeps a majority alive: all lanes together disable at most one voter at a time, unless one lane
-// claims all nodes. The replica can be claimed beside a voter. Make claims with newClaims.
+// claims preserves a quorum: at most one voter is claimed for a fault at a time, unless one lane claims all nodes. The replica
+// can be claimed in addition to a voter. Create it with newClaims.
 type claims struct {
 	mu     sync.Mutex
 	freed  chan struct{} // closed and replaced when a claim ends
 	holds  map[*fleet.Node]int
 	all    bool // one lane has claimed all nodes
-	queued bool // one lane waits to claim all nodes: no new claims
+	queued bool // a lane is waiting to claim all nodes, which blocks new claims
 }
 
 func newClaims() *claims {
 	return &claims{freed: make(chan struct{}), holds: map[*fleet.Node]int{}}
 }
 
-// one claims n as soon as that is possible. It returns false when ctx is done.
+// one blocks until it can claim n. It returns false if ctx is done first.
 func (c *claims) one(ctx context.Context, n *fleet.Node) bool {
 	return c.wait(ctx, func() bool {
 		if c.all || c.queued {
@@ -49,7 +49,7 @@ func (c *claims) voter() *fleet.Node {
 	return nil
 }
 
-// everyone claims all nodes at once, as soon as that is possible. It returns false when ctx is done.
+// everyone blocks until it can claim all nodes at once. It returns false if ctx is done first.
 func (c *claims) everyone(ctx context.Context) bool {
 	ok := c.wait(ctx, func() bool {
 		c.queued = true
@@ -68,7 +68,7 @@ func (c *claims) everyone(ctx context.Context) bool {
 	return ok
 }
 
-// free ends the claim of n, or of all nodes if n is nil.
+// free releases the claim on n, or on all nodes if n is nil.
 func (c *claims) free(n *fleet.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// A goroutine that injects faults first claims its nodes. So that a quorum survives, at most one voter may be claimed at a time,
-// unless one goroutine claims all nodes. Replicas do not count.
+// A goroutine that injects faults first claims its nodes. To preserve a quorum, at most one voter may be claimed at a time,
+// unless one goroutine claims all nodes. The replica is exempt.
 func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	t.Parallel()
 	nodes := []*fleet.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Replica: true}}
@@ -20,8 +20,8 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	var mu sync.Mutex
 	down := map[*fleet.Node]int{}
 
-	// mark counts claims (+1) and releases (-1), and checks that rule.
-	mark := func(delta int, claimed ...*fleet.Node) {
+	// track records a claim (+1) or a release (-1), and checks that at most one voter is claimed.
+	track := func(delta int, claimed ...*fleet.Node) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, n := range claimed {
@@ -51,8 +51,8 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 						t.Error("claiming all nodes failed")
 						return
 					}
-					mark(1, nodes...)
-					mark(-1, nodes...)
+					track(1, nodes...)
+					track(-1, nodes...)
 					c.free(nil)
 					continue
 				}
@@ -63,8 +63,8 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 					return
 				}
 
-				mark(1, n)
-				mark(-1, n)
+				track(1, n)
+				track(-1, n)
 				c.free(n)
 			}
 		})

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// halfOpenClients is how many clients connect to each port. The port for other nodes has room for fewer.
+// halfOpenClients is the number of clients that connect to each port. It exceeds the peer port's connection limit.
 const halfOpenClients = 1000
 
-// halfOpen makes many clients connect to both ports of a node and send nothing. The node must go on working.
-// So it is not claimed, and other faults may strike it and the others meanwhile.
+// halfOpen opens many idle connections to both ports of a node. The node must keep working, so it is not claimed, and other
+// faults may hit any node meanwhile.
 func halfOpen(ctx context.Context, l *lane) error {
 	nodes := l.fleet.Nodes()
 	n := nodes[l.random.IntN(len(nodes))]
@@ -35,7 +35,7 @@ func halfOpen(ctx context.Context, l *lane) error {
 // staySilent keeps a connection open until ctx is done. If the node closes it, staySilent opens another one.
 func staySilent(ctx context.Context, address string) {
 	for ctx.Err() == nil {
-		again := time.After(time.Second) // no more often: this fault is not about load on the machine
+		again := time.After(time.Second) // redial at most once a second: CPU load is not the fault under test
 		var d net.Dialer
 		if conn, err := d.DialContext(ctx, "tcp", address); err == nil {
 			stop := context.AfterFunc(ctx, func() { conn.Close() })

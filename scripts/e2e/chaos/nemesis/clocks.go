@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// wrongClock sets the clock of a voter wrong for some seconds, forward or back. Half of the time this is the
-// leader's clock. A third of the time the node is also restarted with the wrong clock.
+// wrongClock skews a voter's clock forward or back for a few seconds. Half of the time the voter is the leader. A third of the
+// time the node is also restarted with the skewed clock.
 func wrongClock(ctx context.Context, l *lane) (err error) {
 	by := wrongBy(l.random.Float64(), l.random.IntN(2) == 0)
 	starts := l.random.IntN(3) == 0
@@ -32,7 +32,7 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	}
 
 	l.distrusted(ctx, n, by)
-	l.recovered(ctx, WrongClock) // the other nodes go on
+	l.recovered(ctx, WrongClock) // the other nodes must keep accepting writes
 	l.pause(ctx, 500, 2500)
 	if n.Ready(ctx) {
 		l.trusted(n, by)
@@ -45,14 +45,14 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	return nil
 }
 
-// By how much a clock is wrong, at least and at most. Up to 5 s are allowed.
+// These are the bounds of the injected clock offset. Nodes tolerate up to 5 s.
 const (
 	leastWrong = 6 * time.Second
 	mostWrong  = 10 * 365 * 24 * time.Hour
 )
 
-// wrongBy returns a time between leastWrong and mostWrong, or its negative if back is true. part, between 0
-// and 1, selects it on a logarithmic scale: seconds are as frequent as hours or years.
+// wrongBy returns an offset between leastWrong and mostWrong, negated if back is true. part, between 0 and 1, selects it on a
+// logarithmic scale, so that seconds are as likely as hours or years.
 func wrongBy(part float64, back bool) time.Duration {
 	by := time.Duration(float64(leastWrong) * math.Pow(float64(mostWrong)/float64(leastWrong), part))
 	if back {
@@ -61,7 +61,7 @@ func wrongBy(part float64, back bool) time.Duration {
 	return by
 }
 
-// distrusted expects a node whose clock is wrong to say that it is not ready.
+// expectUnready waits for n, whose clock is wrong, to report that it is not ready.
 func (l *lane) distrusted(ctx context.Context, n *fleet.Node, by time.Duration) {
 	for deadline := time.Now().Add(patience); n.Ready(ctx); l.pause(ctx, 50, 50) {
 		if time.Now().After(deadline) {
@@ -71,9 +71,9 @@ func (l *lane) distrusted(ctx context.Context, n *fleet.Node, by time.Duration) 
 	}
 }
 
-// trusted reports a violation: a node trusts a wrong clock. A node that has lost its disk meanwhile is an
-// exception. It remembers no other time. It does no harm, either: the other nodes' clocks disagree with it,
-// so it never leads.
+// reportWrongClock reports the violation that n is ready although its clock is wrong. A node that has lost its disk meanwhile is
+// exempt, because it has no stored time to compare with. Such a node is also harmless: the other nodes' clocks disagree with it,
+// so it never becomes the leader.
 func (l *lane) trusted(n *fleet.Node, by time.Duration) {
 	if !n.RemembersClock() {
 		return

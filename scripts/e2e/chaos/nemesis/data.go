@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// The faults in this file claim all nodes. Each needs at least two nodes with complete data, and a node that
-// is just joining has none.
+// The faults in this file claim all nodes. Each needs at least two nodes with complete data, and a node that is still joining has
+// incomplete data.
 
 // copiedData starts a node on a copy of another node's data, and then on its own data again.
 func copiedData(ctx context.Context, l *lane) error {
@@ -68,7 +68,7 @@ func swappedData(ctx context.Context, l *lane) error {
 // clonedNode runs a clone of a node beside it, under the same name and at another address.
 func clonedNode(ctx context.Context, l *lane) error {
 	n, _ := l.two()
-	if !l.claims.everyone(ctx) { // while a node is down, its clone may rightly take its place
+	if !l.claims.everyone(ctx) { // while a node is down, its clone may legitimately replace it
 		return errSkipped
 	}
 	defer l.claims.free(nil)
@@ -117,7 +117,7 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 	return do(data)
 }
 
-// refused expects that n did not run on the data of owner, and that its error names owner.
+// expectDataRejected reports a violation unless n refused to start on owner's data, with an error that names owner.
 func (l *lane) refused(n, owner *fleet.Node, end fleet.End) {
 	if end.Code != fleet.ExitUsage || !strings.Contains(end.Verdict(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// fullDisk leaves a node with less space than it is to keep free, or with none.
+// fullDisk fills a node's disk, either to below its min-free setting or completely.
 func fullDisk(ctx context.Context, l *lane) (err error) {
 	left := int64(0)
 	if l.random.IntN(2) == 0 {
@@ -16,7 +16,7 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	}
 	n := l.fleet.Nodes()[l.random.IntN(fleet.Voters+1)]
 	if claimed := l.claims.voter(); claimed != nil && !n.Replica {
-		n = claimed // a voter that another fault has claimed: no need to wait
+		n = claimed // reuse the voter that another fault has claimed, to avoid waiting
 	}
 	if !l.claims.one(ctx, n) {
 		return errSkipped
@@ -37,8 +37,8 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	return nil
 }
 
-// A write to a slow disk waits for as long as the disk is frozen. One time in stallOneIn it is frozen for so
-// long that a leader must give up (the default of cluster.Config.LogStall is 10 s).
+// slowDisk freezes a disk repeatedly, which blocks its writes. One time in stallOneIn, the freeze lasts long enough that a leader
+// must give up (cluster.Config.LogStall defaults to 10 s).
 const (
 	stallOneIn = 40
 	stall      = 12 * time.Second

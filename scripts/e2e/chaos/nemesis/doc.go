@@ -1,16 +1,14 @@
-// Package nemesis does to a fleet what happens to machines. The same seed gives the same plan.
+// Package nemesis chooses machine faults and injects them into a fleet. The same seed gives the same plan.
 //
-// Faults come in lanes that run at the same time, such as processes, wires and disks (kinds.go). Each lane
-// injects all its kinds in random order before it begins again. So all kinds of a lane are equally frequent.
-// A lane repairs what it broke before it goes on, and waits until writes are acknowledged again. If they are
-// not, that is a violation.
+// Faults are grouped into lanes that run concurrently, such as processes, network and disks (kinds.go). A lane injects each of
+// its kinds once, in random order, and then repeats, so its kinds are equally frequent. After each fault the lane repairs the
+// damage, and waits until writes are acknowledged again. A failure to recover is a violation.
 //
-// A fault that disables a voter claims it first (claims.go). All lanes together claim at most one voter at a
-// time, so that a majority lives. Faults that need all nodes are the exception, such as a restart of all,
-// swapped data or a clone: they claim all nodes.
+// A fault that disables a voter first claims it (claims.go). At most one voter is claimed at a time across all lanes, so that a
+// quorum survives. The exceptions are faults that claim all nodes at once, such as a full restart, swapped data or a clone.
 //
-// The seed decides the kinds of faults, their durations and variants, and which follower they strike. It does
-// not decide which node leads.
+// The seed determines the kinds of faults, their durations and variants, and which follower they hit. It does not determine which
+// node is the leader.
 //
 // The faults in health_faults.go belong to no lane. They last until their caller heals them.
 package nemesis

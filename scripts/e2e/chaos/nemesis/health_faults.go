@@ -11,22 +11,22 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// HealthFault is a fault of one voter that lasts until it is healed. The fleet must have wires, disks and clocks.
+// HealthFault is a fault of one voter that lasts until it is healed. The fleet must support network, disk and clock faults.
 type HealthFault struct {
 	Name    string
-	MayLead bool // a leader can still do its work with it
+	MayLead bool // the fault does not prevent a leader from working
 	Begin   func(context.Context, Patient) (heal func() error, _ error)
 }
 
-// Patient is the voter that gets the fault.
+// Target is the voter into which a HealthFault is injected.
 type Patient struct {
 	*fleet.Node
 	Fleet *fleet.Fleet
-	Peer  *fleet.Node // the leader; for the leader itself, a follower
+	Peer  *fleet.Node // the leader, or a follower if the target is the leader
 	Leads bool
 }
 
-// HealthFaults are all lasting faults.
+// HealthFaults lists all persistent faults.
 var HealthFaults = []HealthFault{
 	{Name: "low-disk", Begin: diskWith(fleet.MinFree * 3 / 4)},
 	{Name: "full-disk", Begin: diskWith(0)},
@@ -54,18 +54,18 @@ func readOnlyDisk(_ context.Context, p Patient) (func() error, error) {
 
 func hungDisk(_ context.Context, p Patient) (func() error, error) { return p.ThawDisk, p.FreezeDisk() }
 
-// crawlingDisk lets the waiting writes through every two seconds.
+// crawlingDisk keeps the disk frozen, but lets the blocked writes through every two seconds.
 func crawlingDisk(_ context.Context, p Patient) (func() error, error) {
 	return keepUp(2*time.Second, func() error { return errors.Join(p.ThawDisk(), p.FreezeDisk()) }, p.ThawDisk), nil
 }
 
-// noDescriptors also strikes the next process, if the node ends.
+// noDescriptors reapplies the descriptor limit every second, so that it also hits a restarted process.
 func noDescriptors(_ context.Context, p Patient) (func() error, error) {
 	starve := func() error { return p.StarveOfDescriptors(true) }
 	return keepUp(time.Second, starve, func() error { return p.StarveOfDescriptors(false) }), nil
 }
 
-// keepUp calls strike again and again, until heal is called.
+// keepUp calls strike at every interval until heal is called. heal then calls undo.
 func keepUp(every time.Duration, strike, undo func() error) (heal func() error) {
 	end := make(chan struct{})
 	ended := make(chan error)
@@ -104,7 +104,8 @@ func noKey(ctx context.Context, p Patient) (func() error, error) {
 	return misconfigure(ctx, p, "node.yaml", func(old []byte) []byte { return settings.ReplaceAll(old, nil) })
 }
 
-// misconfigure restarts a node with a wrong file. If the node has led, the operator then tells it to lead again.
+// misconfigure restarts a node with a wrong configuration file. If the node was the leader, misconfigure then tries to transfer
+// leadership back to it.
 func misconfigure(ctx context.Context, p Patient, file string, edit func([]byte) []byte) (func() error, error) {
 	undo, err := p.RestartWith(file, edit)
 	if err == nil {
@@ -134,7 +135,7 @@ func cannotSend(_ context.Context, p Patient) (func() error, error) {
 
 func oneLinkCut(_ context.Context, p Patient) (func() error, error) { return p.cutFrom(p.Peer) }
 
-// cutFrom loses all that the patient sends to others.
+// cutFrom drops all packets from the target to the given nodes.
 func (p Patient) cutFrom(others ...*fleet.Node) (mend func() error, _ error) {
 	each := func(do func(from, to *fleet.Node) error) (err error) {
 		for _, other := range others {

@@ -20,18 +20,18 @@ import (
 // Kind names a kind of fault.
 type Kind string
 
-// Config says which nodes to strike, and how.
+// Config says which faults to inject, and into which fleet.
 type Config struct {
 	Fleet *fleet.Fleet
 	Seed  uint64
-	Kinds []Kind // the kinds to choose from; default: Possible
+	Kinds []Kind // the kinds to choose from; default: PossibleKinds
 	Log   *slog.Logger
 	// Acknowledged returns how many writes have been acknowledged so far.
 	Acknowledged func() int
 	Violation    func(history.Violation)
 }
 
-// Nemesis is all lanes. Make it with New, and run it once.
+// Nemesis runs all fault lanes. Create it with New, and call Run once.
 type Nemesis struct {
 	config Config
 	fleet  *fleet.Fleet
@@ -39,14 +39,14 @@ type Nemesis struct {
 
 	mu   sync.Mutex
 	done map[Kind]int
-	goal int // kinds that have struck this often strike no more; 0: no limit
+	goal int // maximum number of injections per kind; 0 means no limit
 }
 
-// fault is one kind of fault. strike breaks something, repairs it, and returns nil. It returns errSkipped if
-// the fault does not count. Any other error is a defect of the harness.
+// fault is one kind of fault. strike injects it, repairs it, and returns nil. It returns errSkipped if the fault was not fully
+// injected. Any other error is a defect of the harness.
 type fault struct {
 	kind   Kind
-	needs  func(*fleet.Fleet) bool // what the fleet must have; nil: nothing
+	needs  func(*fleet.Fleet) bool // reports whether the fleet supports the fault; nil means always
 	strike func(context.Context, *lane) error
 }
 
@@ -59,8 +59,8 @@ type lane struct {
 	faults      []fault
 }
 
-// errSkipped is the error of a fault that does not count. It found nothing to break, for example because no
-// node leads, or the run ended before the fault was complete.
+// errSkipped means that a fault was not fully injected, and is not counted. Either it had no target, for example because there
+// was no leader, or the run ended first.
 var errSkipped = errors.New("skipped")
 
 // Kinds returns all kinds, in the order of the summary.
@@ -74,7 +74,7 @@ func Kinds() []Kind {
 	return kinds
 }
 
-// Possible returns the kinds that can be injected into f.
+// PossibleKinds returns the kinds of fault that f supports.
 func Possible(f *fleet.Fleet) []Kind {
 	var kinds []Kind
 	for _, lane := range lanes {
@@ -87,7 +87,6 @@ func Possible(f *fleet.Fleet) []Kind {
 	return kinds
 }
 
-// New makes a nemesis.
 func New(c Config) *Nemesis {
 	if c.Kinds == nil {
 		c.Kinds = Possible(c.Fleet)
@@ -115,14 +114,15 @@ func (n *Nemesis) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Done returns how many faults of each kind were injected so far.
+// Injected returns how many faults of each kind were injected so far.
 func (n *Nemesis) Done() map[Kind]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.done)
 }
 
-// Finish stops each kind of fault once it has struck this often. The missing kinds then have the nodes to themselves.
+// LimitPerKind stops each kind of fault once it has been injected the given number of times. The kinds that are still short of
+// that number then compete with fewer others for the nodes.
 func (n *Nemesis) Finish(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -165,9 +165,8 @@ func (l *lane) run(ctx context.Context) error {
 	}
 }
 
-// pause waits for a random time between least and most milliseconds, or until ctx is done. A fixed time takes no
-// random number. Loops that wait for something pause as often as it takes, and the seed alone must decide the
-// plan.
+// pause waits for a random time between least and most milliseconds, or until ctx is done. If the two are equal, it draws no
+// random number: polling loops pause a varying number of times, and must not change the plan that the seed determines.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
@@ -176,13 +175,13 @@ func (l *lane) pause(ctx context.Context, least, most int) {
 	timeutil.Sleep(ctx, d)
 }
 
-// leader claims the node that leads now.
+// leader claims the current leader.
 func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim claims the node that pick chooses for the current leader. It tries again if that node has gained or lost the leadership
-// while the lane waited.
+// claim claims the node that pick returns, given the current leader. It retries if that node gained or lost leadership while the
+// lane waited for the claim.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.Leader(ctx)
@@ -221,14 +220,13 @@ func (l *lane) others(n *fleet.Node) []*fleet.Node {
 	return slices.DeleteFunc(slices.Clone(l.fleet.VoterNodes()), func(o *fleet.Node) bool { return o == n })
 }
 
-// patience is how long the registry may take to recover after a fault was repaired. It is long because four
-// nodes, all clients and all lanes share the machine. Other faults may also strike the same node meanwhile: a
-// slow disk, a cut cable, a change of leader. The longest gap between writes in the summary shows how quick
-// the registry really is.
+// recoveryTimeout is how long the registry may take to recover after a fault is repaired. It is generous because four nodes, all
+// clients and all lanes share the machine, and because other faults may hit the same node meanwhile: a slow disk, a cut link, a
+// leader change. The summary's longest gap between writes shows the actual recovery time.
 const patience = time.Minute
 
-// recovered waits until another write is acknowledged and all of nodes are ready. If that takes longer than
-// patience, it reports a violation.
+// recovered waits until another write is acknowledged and the given nodes are ready. If that takes longer than recoveryTimeout,
+// it reports a violation.
 func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) {
 	before := l.config.Acknowledged()
 	missing := retry.Run(ctx, retry.Policy{For: patience, First: 20 * time.Millisecond}, func() error {

@@ -9,8 +9,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// members removes the replica and joins it again without its data. A quarter of the time it does so with a
-// voter.
+// members removes a node, wipes it and joins it again. The node is the replica, or a voter one time in four.
 func members(ctx context.Context, l *lane) error {
 	n := l.fleet.Replica()
 	if l.random.IntN(4) == 0 {
@@ -43,8 +42,8 @@ func members(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// diskLost wipes a voter and starts it again. It ends only when the node votes again: until then, the loss of
-// another voter would be the loss of a majority.
+// diskLost wipes a voter and restarts it. It returns only when the node is a voter again: until then, losing another voter would
+// lose the quorum.
 func diskLost(ctx context.Context, l *lane) error {
 	n, err := l.follower(ctx)
 	if err != nil {
@@ -60,15 +59,15 @@ func diskLost(ctx context.Context, l *lane) error {
 		return err
 	}
 
-	// Wait for the node to be ready before looking at its vote. Until it is admitted, the leader may still
-	// report its old vote.
+	// Wait for the node to be ready before checking its voter status. Until it is readmitted, the leader may still report its old
+	// status.
 	l.recovered(ctx, DiskLost, n)
 	l.insist(ctx, n.Name+" lost its disk, and does not get its vote back",
 		func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) })
 	return nil
 }
 
-// votes returns nil if n has its vote and has caught up, as the leader sees it.
+// votes returns nil if the leader reports n as a healthy voter.
 func votes(ctx context.Context, leader, n *fleet.Node) error {
 	o, err := leader.Overview(ctx)
 	if err != nil {
@@ -85,8 +84,8 @@ func votes(ctx context.Context, leader, n *fleet.Node) error {
 
 var errNotYet = errors.New("it does not vote yet")
 
-// remove removes n. It also succeeds if n is no member any more, since the answer to an earlier call may have
-// been lost.
+// remove removes n from the cluster. It also succeeds if n is already gone, since the response to an earlier call may have been
+// lost.
 func remove(ctx context.Context, leader, n *fleet.Node) error {
 	failed := leader.Remove(ctx, n)
 	if failed == nil {
@@ -125,8 +124,8 @@ func transfer(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// insist asks the current leader again and again until it succeeds, as an operator would while things fail.
-// It does so also if the run is over. After patience it reports failure as a violation, and returns false.
+// insist retries what at the current leader until it succeeds, as an operator would during an outage. It continues even if the
+// run has ended. After recoveryTimeout it reports a violation with the text failure, and returns false.
 func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
 	ctx = context.WithoutCancel(ctx)
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); l.pause(ctx, 100, 100) {

@@ -96,7 +96,7 @@ func restartAll(ctx context.Context, l *lane) error {
 	l.config.Log.Info("restart all", "power_cut", cut)
 	nodes := l.fleet.Nodes()
 	errs := make([]error, len(nodes))
-	// All are killed at about the same time, before the first one notices.
+	// Kill all nodes concurrently, so that none notices the others' failure.
 	var down sync.WaitGroup
 	for _, n := range nodes {
 		down.Go(func() { n.Kill() })
@@ -116,8 +116,8 @@ func restartAll(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// stalledLog stops the reading of a voter's log, mostly the leader's. It claims no node, because the registry
-// must not notice: writes are acknowledged while the log is not read.
+// stalledLog stops draining a voter's server log, usually the leader's. It claims no node, because the registry must keep
+// acknowledging writes meanwhile.
 func stalledLog(ctx context.Context, l *lane) error {
 	n := l.fleet.VoterNodes()[l.random.IntN(fleet.Voters)]
 	leads := l.random.IntN(2) == 0

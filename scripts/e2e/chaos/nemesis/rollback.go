@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// rolledBack replaces a voter's data with an older copy of them, as the restore of a machine image does. Half
-// of the time, all nodes go down with it.
+// rolledBack replaces a voter's data with an older copy, as restoring a machine image does. Half of the time, all nodes go down
+// with the voter.
 func rolledBack(ctx context.Context, l *lane) error {
 	together := l.random.IntN(2) == 0
 	n, err := l.follower(ctx)
@@ -32,7 +32,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 	case err != nil:
 		return err
 	}
-	l.pause(ctx, 0, 3000) // other faults may strike the node meanwhile
+	l.pause(ctx, 0, 3000) // other faults may hit the node meanwhile
 
 	if !l.claims.everyone(ctx) {
 		return errSkipped
@@ -63,14 +63,12 @@ func rolledBack(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// remembered is how long it may take, in milliseconds, until all nodes have stored how far the data of each
-// node reach. They tell each other every second. If a node loses only newer data than that, no other node can
-// tell.
+// progressExchangeMillis is how long the nodes may need to store how far each node's data extends. They exchange this every
+// second. A rollback that loses only data newer than the last exchange cannot be detected.
 const remembered = 4000
 
-// rollBackTogether makes n forget writes that only one other voter holds. Then it runs n together with the
-// voter that lacks them. If n voted, these two would be a majority, and the writes would be lost. The other
-// nodes start last.
+// rollBackTogether rolls n back past writes that only one other voter holds. It then starts n together with the voter that lacks
+// them. If n voted, those two would form a quorum, and the writes would be lost. The other nodes start last.
 func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	others := l.others(n)
 	behind := others[l.random.IntN(len(others))]

@@ -10,8 +10,7 @@ import (
 // cable is one direction of the connection between two nodes.
 type cable struct{ from, to *fleet.Node }
 
-// partition cuts a voter off from all other nodes, three times out of four the leader. Clients still reach
-// it.
+// partition cuts a voter off from all other nodes, but not from clients. Three times out of four the voter is the leader.
 func partition(ctx context.Context, l *lane) error {
 	claim := l.leader
 	if l.random.IntN(4) == 0 {
@@ -32,8 +31,7 @@ func partition(ctx context.Context, l *lane) error {
 	return l.cut(ctx, Partition, cables, 1000, 2000)
 }
 
-// oneWay loses messages in one direction: from the leader to one or all other nodes, or from one or all other
-// nodes to the leader.
+// oneWay drops packets in one direction: from the leader to one or all other nodes, or from one or all other nodes to the leader.
 func oneWay(ctx context.Context, l *lane) error {
 	shape := l.random.IntN(4)
 	n, err := l.leader(ctx)

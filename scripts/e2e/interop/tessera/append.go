@@ -11,8 +11,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// grow runs tessera's own log in dir, and appends entries in several rounds. Each waits for a checkpoint that
-// satisfies the policy of witnesses. It prints the last one.
+// grow runs a tessera log in dir, and appends entries in several rounds. Each round waits for a checkpoint that satisfies the
+// witness policy. grow prints the last checkpoint.
 func grow(ctx context.Context, dir, key, policy string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()

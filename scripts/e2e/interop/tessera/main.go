@@ -1,14 +1,13 @@
-// Command tessera checks a registry's published log with other people's code only:
+// Command tessera checks a registry's published log using only third-party code:
 //
 //	tessera URL KEY [EARLIER]
 //
-// KEY is the log's verifier key, and EARLIER the text of an earlier checkpoint. The command checks the
-// signature, all tiles and entries, the inclusion of each entry, and the consistency with EARLIER. It prints the
-// checkpoint.
+// KEY is the log's verifier key, and EARLIER the text of an earlier checkpoint. The command checks the signature, all tiles and
+// entries, the inclusion of each entry, and the consistency with EARLIER. It prints the checkpoint.
 //
 //	tessera append DIR PRIVATE-KEY POLICY
 //
-// keeps a log of its own, which the witnesses of the policy must cosign.
+// appends to a tessera log in DIR, which the policy's witnesses must cosign.
 package main
 
 import (
