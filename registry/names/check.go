@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// advice has a text for each kind of character that is not allowed in names. It says what the character is,
-// and what to write instead.
+// advice holds the error text for each kind of character that names must not contain. The text says what the character is, and
+// what to write instead.
 var advice = [letter]string{
 	unassigned: "no character of Unicode 17: leave it out",
 	control:    "a control character: leave it out",
@@ -26,9 +26,8 @@ const (
 	zeroWidthJoiner    = '\u200d'
 )
 
-// Check refuses a name that could deceive its reader, as the package comment describes. The error names a
-// character that is wrong and says what to write instead. It names none if the name has no letter and no
-// digit.
+// Check rejects a name that could deceive its reader, as the package comment describes. The error identifies an offending
+// character and says what to write instead, or reports that the name has no letter or digit.
 func Check(name string) error {
 	if err := check(name, letter); err != nil {
 		return err
@@ -44,7 +43,7 @@ func Check(name string) error {
 
 	at := 0
 	named := false
-	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // as in "IT-Парк"
+	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // a hyphen ends a word: "IT-Парк"
 		runes := []rune(word)
 		if err := checkWord(runes, at); err != nil {
 			return err
@@ -62,12 +61,12 @@ func Check(name string) error {
 	return nil
 }
 
-// CheckText refuses control characters, invisible ones, and those that look different on every machine or
-// that Unicode 17 does not have. Use it for texts other than names.
+// CheckText rejects control, invisible and private-use characters, and those that Unicode 17 does not assign. Use it for text
+// other than names.
 func CheckText(text string) error { return check(text, space) }
 
-// check refuses characters of the kinds that come before from. It always accepts single spaces inside the
-// text, and joiners that change what is seen.
+// check rejects characters whose kind is less than from. It always accepts single spaces inside the text, and joiners that affect
+// rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {
@@ -89,13 +88,12 @@ func wrong(i int, c rune, what string) error {
 	return fmt.Errorf("character %d, %U, is %s", i+1, c, what)
 }
 
-// raYa is how Bengali writes the "ra" of "র‍্যাব". Without the joiner, these letters are the "rya" of
-// "কার্য".
+// raYa is the Bengali sequence for the "ra" in "র‍্যাব". Without the joiner, the same letters render as the "rya" in "কার্য".
 var raYa = []rune("\u09b0\u200d\u09cd\u09af")
 
-// joins reports whether the joiner at i changes what is seen (UAX 31, section 2.3). A zero-width joiner does
-// so after a virama and in raYa. A zero-width non-joiner does so between a virama and a letter, and between
-// two Arabic letters that would join without it.
+// joins reports whether the joiner at i affects rendering (UAX 31, section 2.3). A zero-width joiner does so after a virama and
+// in raYa. A zero-width non-joiner does so between a virama and a letter, and between two Arabic letters that would otherwise
+// join.
 func joins(text []rune, i int) bool {
 	if i == 0 {
 		return false
@@ -115,11 +113,10 @@ func joins(text []rune, i int) bool {
 	return before.kind == dualJoining && (after.kind == dualJoining || after.kind == rightJoining)
 }
 
-// The bits in class.scripts of Latin, and of the two scripts whose letters look like Latin ones.
+// The class.scripts bits for Latin, and for the two scripts whose letters resemble Latin ones.
 const latin, cyrillic, greek = 1 << 0, 1 << 1, 1 << 2
 
-// checkWord checks whether the characters of a word may stand together. at is the position of the word in the
-// name, for errors.
+// checkWord checks that the characters of a word may be combined. at is the word's offset in the name, for error messages.
 func checkWord(word []rune, at int) error {
 	const every = 1<<len(scriptNames) - 1
 	together := uint32(every) // the scripts common to all characters
@@ -169,14 +166,14 @@ func ordinal(word []rune, i int) bool {
 	return i > 0 && ends(kindAt(i+1)) && (ends(kindAt(i-1)) || kindAt(i-2) == punctuation)
 }
 
-// carries reports whether a mark may stand after c.
+// carries reports whether a combining mark may follow c.
 func carries(c rune) bool {
 	k, _ := classOf(c)
 	return k.kind != punctuation && k.kind != digit
 }
 
-// mixed returns the error for character i of a word, which has another script than the characters before it.
-// The error names both scripts if one of these characters shares no script with character i.
+// mixed returns the error for word[i], whose script differs from that of the preceding characters. If one of them shares no
+// script with word[i], the error names both scripts.
 func mixed(word []rune, i, at int) error {
 	k, _ := classOf(word[i])
 	for j, c := range word[:i] {

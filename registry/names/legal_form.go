@@ -8,8 +8,8 @@ import (
 var legalForms = strings.Split("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd "+
 	"nv ohg oy plc sa sarl sas se sl spa srl sro ug", " ")
 
-// WithoutLegalForm returns the words of a name without those at its end, such as "ltd", that people often leave out. The words
-// must be folded, and have no full stops.
+// WithoutLegalForm removes trailing legal forms, such as "ltd", from the words of a name, because people often omit them. The
+// words must be folded and contain no full stops.
 func WithoutLegalForm(words []string) []string {
 	for len(words) > 1 && slices.Contains(legalForms, words[len(words)-1]) {
 		words = words[:len(words)-1]

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Check accepts ordinary names of organisations in many scripts. These are real, or written like real ones.
+// Check accepts ordinary organisation names in many scripts. The names are real or realistic.
 func TestRealNamesPass(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
@@ -107,7 +107,8 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 	}
 }
 
-// Free text may have symbols and mixed scripts, but no invisible, control or private characters. true means valid.
+// Free text may contain symbols and mixed scripts, but no invisible, control or private-use characters. In cases, true means
+// valid.
 func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	cases := map[string]bool{
@@ -136,11 +137,11 @@ func TestNormal(t *testing.T) {
 		"plain":               "plain",
 		"Socie\u0301te\u0301": "Soci\u00e9t\u00e9",
 		"\u00e9":              "\u00e9",
-		// The order of two marks above a letter counts.
+		// The order of two marks above a letter matters.
 		"u\u0308\u0304": "\u01d6",
 		"\u00fc\u0304":  "\u01d6",
 		"u\u0304\u0308": "\u1e7b",
-		// The order of a mark above a letter and one below it does not count.
+		// The order of one mark above a letter and one below it does not matter.
 		"a\u0301\u0328":      "\u0105\u0301",
 		"\u00e1\u0328":       "\u0105\u0301",
 		"a\u0328\u0301":      "\u0105\u0301",
@@ -187,7 +188,7 @@ func TestFold(t *testing.T) {
 		}
 	}
 
-	// The results in the folding table do not fold any further.
+	// Folding is idempotent for every replacement in the table.
 	for _, f := range folds {
 		if Fold(f[0]) != f[0] {
 			t.Errorf("Fold(%+q) = %+q, want it unchanged", f[0], Fold(f[0]))

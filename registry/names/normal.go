@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// forms has the tables compositions and separations as maps.
+// forms holds the compositions and separations tables as maps, for Unicode normalisation.
 type forms struct {
 	parts map[rune][]rune
 	whole map[[2]rune]rune
@@ -26,12 +26,12 @@ var letters = sync.OnceValue(func() forms {
 	return f
 })
 
-// firstMark is the first character that can be composed with one before it.
+// firstMark is the lowest code point that can combine with a preceding character.
 const firstMark = 0x300
 
-// Normal returns a name in Unicode's form NFC, in which a letter and its marks are one character where
-// possible. Some keyboards and file systems write "é" as two characters. It looks the same, but is another
-// text. For characters that Check refuses, the result may differ from NFC.
+// Normal returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where possible.
+// Some keyboards and file systems write "é" as two characters, which looks the same but is a different string. For characters
+// that Check rejects, the result may differ from NFC.
 func Normal(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name
@@ -43,7 +43,7 @@ func Normal(name string) string {
 		apart = f.separate(apart, c)
 	}
 
-	for from := 0; from < len(apart); from++ { // puts the marks of each letter in order
+	for from := 0; from < len(apart); from++ { // sort the combining marks of each letter
 		to := from
 		for to < len(apart) && orderOf(apart[to]) > 0 {
 			to++
@@ -103,9 +103,8 @@ var folding = sync.OnceValue(func() map[rune]string {
 	return m
 })
 
-// Fold returns the form of a name that searches compare. It has no capitals and accents, and only plain
-// dashes and quotation marks. So "lodz" finds "Łódź". A registry writes this form into its index: see the
-// package's comment.
+// Fold returns the form of a name that searches compare. It has no capitals or accents, and only plain dashes and quotation
+// marks, so "lodz" finds "Łódź". Registries store this form in their index: see the package comment.
 func Fold(name string) string {
 	m := folding()
 	var b strings.Builder

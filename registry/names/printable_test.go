@@ -5,7 +5,8 @@ import (
 	"unicode"
 )
 
-// Root zones that were published under unicode.IsPrint stay valid. A later Unicode may only add characters, which IsPrint refuses.
+// IsPrint must match unicode.IsPrint for Unicode 17, so that root zones validated with that function stay valid. Later Unicode
+// versions only add characters, and IsPrint rejects those.
 func TestIsPrintIsThatOfUnicode17(t *testing.T) {
 	for c := range rune(unicode.MaxRune + 1) {
 		k, _ := classOf(c)

@@ -13,19 +13,19 @@ import (
 // MaxAttached is the maximum size of a statement with its bundle, in bytes.
 const MaxAttached = 2 * registry.MaxMovingBytes
 
-// attached is a statement with a bundle of another country that it rests on.
+// attached is a statement together with the bundle from another country that supports it.
 type attached struct {
 	Statement string           `json:"statement"` // compact JWS
-	Bundle    []jsontext.Value `json:"bundle"`    // its pages
+	Bundle    []jsontext.Value `json:"bundle"`    // the bundle's pages
 }
 
-// Attach returns a statement with a bundle, as JSON for a registry. pages has one page a line.
+// Attach encodes a statement and its supporting bundle as a JSON request body for a registry. pages holds one page per line.
 func Attach(statement string, pages []byte) []byte {
 	return fmt.Appendf(nil, `{"statement":%q,"bundle":[%s]}`, statement,
 		bytes.ReplaceAll(bytes.TrimSpace(pages), []byte("\n"), []byte(",")))
 }
 
-// Detach reads what Attach returns. It proves nothing. The error's kind is TooLarge or Invalid.
+// Detach parses the output of Attach, without verifying it. The error's kind is TooLarge or Invalid.
 func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 	if len(raw) > MaxAttached {
 		return nil, nil, registry.Errorf(registry.TooLarge,
@@ -35,7 +35,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 
 	var a attached
 	var pages []byte
-	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // ends a long list of tiny values early
+	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // fails early on a long list of tiny values
 		pages = append(pages, page...)
 		pages = append(pages, '\n')
 		if len(a.Bundle) > MaxPages {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// padTrees pads the map and the log, so that the proofs of these subjects and of the next seal are as long as in a
-// registry of ten million passports: 24 siblings on a path in the map, and 12 in the log.
+// padTrees adds filler to the map and the log, so that the proofs for keys and for the next seal are as long as in a registry of
+// ten million passports: 24 siblings on a map path, and 12 on a log path.
 func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, k := range keys {
@@ -37,8 +37,8 @@ func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	}
 }
 
-// BenchmarkVerify measures the time and size of proof bundles, without cosignatures of witnesses
-// (scripts/bench/README.md, "Log, map and proofs").
+// BenchmarkVerify measures the verification time and size of bundles, without witness cosignatures (scripts/bench/README.md,
+// "Log, map and proofs").
 func BenchmarkVerify(b *testing.B) {
 	trust := trustOf(b, strings.Replace(trustText, "quorum both", "quorum none", 1))
 	s := newScene(b)
@@ -63,8 +63,7 @@ func BenchmarkVerify(b *testing.B) {
 		merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
 	s.publish()
 
-	// These earlier answers are what the verifier already knows. The number passed to bundle is how many entries to leave
-	// out.
+	// The verifier starts with these earlier results. The number passed to bundle is how many entries to omit.
 	vault, err := Verify(s.bundle(s.vault, 0), trust, nil, s.clock())
 	check(b, err)
 	before, err := Verify(s.bundle(bob, 0), trust, nil, s.clock())

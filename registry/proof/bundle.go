@@ -11,88 +11,88 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Limits of a page, which ParseBundle checks.
+// Limits on one page of a bundle, enforced by ParseBundle.
 const (
 	MaxBundle  = 1 << 20 // bytes; checked before anything is parsed
-	MaxEntries = 256     // in the history of a record
+	MaxEntries = 256     // entries in one record's history
 )
 
-// Bundle is the answer of a registry with everything that proves it. registry/FORMAT.md describes its JSON
-// form. Parsing it proves nothing: see Verify.
+// Bundle is a registry's response together with its proofs. registry/FORMAT.md describes its JSON form. A parsed Bundle cannot be
+// trusted until it passes Verify.
 type Bundle struct {
-	V         int           `json:"v"`    // 1
+	V         int           `json:"v"`    // format version, always 1
 	Log       string        `json:"log"`  // C2SP tlog-proof of the seal, with the checkpoint
 	Seal      Seal          `json:"seal"` // the last leaf of the log
 	Policy    *History      `json:"policy,omitzero"`
 	Record    *History      `json:"record,omitzero"`
-	Version   registry.OpID `json:"version,omitzero"` // of the record: Strands are those of this operation
+	Version   registry.OpID `json:"version,omitzero"` // if set, Strands are as of this operation
 	Providers []History     `json:"providers,omitempty"`
 	Strands   []Placement   `json:"strands,omitempty"`
 	Subject   *Lookup       `json:"subject,omitzero"`
 }
 
-// Query says what an asker wants in the bundle of a record. The zero Query asks for everything.
+// Query selects what a record's bundle contains. The zero Query requests everything.
 type Query struct {
-	From       uint64        // how many leaves of the record the asker has proved before: Subject.From
-	PolicyFrom uint64        // the same for the policy
-	Version    registry.OpID // show the strands of this operation instead of the present ones
+	From       uint64        // number of the record's leaves that the client has already verified: see Subject.From
+	PolicyFrom uint64        // like From, for the policy
+	Version    registry.OpID // show the strands as of this operation instead of the current ones
 
-	// Disclosures are granted strands that the asker knows. The bundle shows them like public ones.
+	// Disclosures are private strands that the client already knows. The bundle includes them like public strands.
 	Disclosures []registry.Disclosure
 }
 
-// Seal is what a seal says of the map at its place in the log.
+// Seal is the content of a seal leaf, which commits to the map's root at that position in the log.
 type Seal struct {
-	Root  Bytes32         `json:"root"`  // of the map
-	Epoch uint64          `json:"epoch"` // of the log
+	Root  Bytes32         `json:"root"`  // the map's root hash
+	Epoch uint64          `json:"epoch"` // timeline number
 	Time  registry.Millis `json:"time"`
 }
 
-// History is what the log has of a record or of the policy.
+// History holds the log entries of one record, or of the policy, with their map proof.
 type History struct {
 	ID      registry.ID `json:"id,omitzero"` // absent for the policy
-	Map     Bytes       `json:"map"`         // proof from the map: merkle.CheckSubject
+	Map     Bytes       `json:"map"`         // map proof: see merkle.CheckSubject
 	From    uint64      `json:"from,omitzero"`
 	Entries []Entry     `json:"entries,omitempty"`
-	More    bool        `json:"more,omitzero"` // the history goes on: see Join
+	More    bool        `json:"more,omitzero"` // another page follows: see Join
 
-	// Closings has a proof for each arrival of a passport. Only the last page has them.
+	// Closings holds one proof for each move that the passport has completed. Only the last page includes them.
 	Closings []Closing `json:"closings,omitempty"`
 
-	// To is the country to which a passport has moved. Once the source has purged the entries, nothing here
-	// proves it: the destination's bundle does.
+	// To is the country to which a passport has moved. Once the source registry has purged the entries, only the destination's
+	// bundle can prove it.
 	To registry.Country `json:"to,omitzero"`
 }
 
-// Entry is a signed object that was accepted, and what its leaf has besides.
+// Entry is a signed text that the registry accepted, with the time and salt needed to recompute its log leaf.
 type Entry struct {
 	Time registry.Millis `json:"time"` // registry time
 	Salt Bytes32         `json:"salt"`
 	JWS  string          `json:"jws"` // without disclosures
 
-	// OrgStatus is the salt of the second leaf of an operation that changed the status of its organisation.
+	// OrgStatus is set if the operation changed an organisation's status, which adds a second leaf. It is that leaf's salt.
 	OrgStatus *Bytes32 `json:"standing,omitzero"`
 }
 
-// Placement is a strand that the registry shows, with the last statement of its provider.
+// Placement is a strand as it appears in a bundle: its disclosure, its map proof and its provider's latest statement.
 type Placement struct {
 	Disclosure string   `json:"disclosure"`
 	Map        Bytes    `json:"map"`
-	Chain      *Bytes32 `json:"chain,omitzero"` // of the strand before its last leaf
-	Last       *Entry   `json:"last,omitzero"`  // absent if the provider never said anything
+	Chain      *Bytes32 `json:"chain,omitzero"` // the strand's hash chain before Last
+	Last       *Entry   `json:"last,omitzero"`  // absent if the provider has made no statement
 }
 
-// Lookup is what the map says of any subject.
+// Lookup is the map proof for an arbitrary subject.
 type Lookup struct {
 	Key Bytes32 `json:"key"`
 	Map Bytes   `json:"map"`
 
-	// Only for the root zone, as in a Placement. The text of the entry is a registry.ZoneVersion.
+	// Chain and Last are set only for the root zone, and work as in Placement. Last's text is a registry.ZoneVersion.
 	Chain *Bytes32 `json:"chain,omitzero"`
 	Last  *Entry   `json:"last,omitzero"`
 }
 
-// ParseBundle reads a page. The error's kind is Unverifiable.
+// ParseBundle parses one page of a bundle. The error's kind is Unverifiable.
 func ParseBundle(raw []byte) (*Bundle, error) {
 	if len(raw) > MaxBundle {
 		return nil, wrong("the bundle has %d bytes: expected at most %d", len(raw), MaxBundle)
@@ -100,7 +100,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
-	if err != nil || b.V != 1 { // a good bundle is read only once
+	if err != nil || b.V != 1 { // only a bad bundle is parsed twice
 		if err := formatversion.CheckJSON("the bundle", raw, 1); err != nil {
 			return nil, wrong("%v", err)
 		}
@@ -120,7 +120,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 
 func (b *Bundle) checkLimits() error {
 	histories := b.Providers
-	if b.Record != nil { // the policy has no pages: only MaxBundle limits its history
+	if b.Record != nil { // the policy is not paginated, so only MaxBundle limits its history
 		histories = append(histories[:len(histories):len(histories)], *b.Record)
 	}
 	for _, h := range histories {
@@ -145,32 +145,31 @@ func (h *History) name() string {
 	return string(h.ID)
 }
 
-// Country returns the country whose log the bundle claims to be of, or "". That proves nothing.
+// Country returns the country whose log the bundle claims to come from, or "". The claim is not verified.
 func (b *Bundle) Country() registry.Country {
 	claimed, _ := b.Checkpoint()
 	country, _ := SplitOrigin(claimed.Origin)
 	return country
 }
 
-// JSON returns the bundle as a registry sends it. ParseBundle reads it again.
+// JSON encodes the bundle as a registry sends it. ParseBundle is its inverse.
 func (b *Bundle) JSON() []byte {
 	text, err := json.Marshal(b, jsontext.EscapeForHTML(false))
 	if err != nil {
-		panic(err) // only for a text that is not UTF-8, which no log and no record has
+		panic(err) // only invalid UTF-8 fails, and no log or record contains any
 	}
 	return text
 }
 
-// Join returns one bundle for a history of several pages. The second page begins where the first ends, and
-// may have a later seal. What the first says of anything but the record is dropped. The error's kind is
-// Unverifiable.
+// Join merges two consecutive pages of a record's history into one bundle. The second page must begin where the first ends, and
+// may have a later seal. Only the record's entries are kept from the first page. The error's kind is Unverifiable.
 func Join(first, second *Bundle) (*Bundle, error) {
 	a := first.Record
 	b := second.Record
 	if a == nil || b == nil || a.ID != b.ID {
 		return nil, wrong("the pages are not about the same record")
 	}
-	if b.From == 0 { // erased in between, or sent as a whole
+	if b.From == 0 { // the record was erased between the pages, or resent from the start
 		return second, nil
 	}
 	if end := a.From + a.leaves(); b.From != end {
@@ -185,15 +184,14 @@ func Join(first, second *Bundle) (*Bundle, error) {
 	return &joined, nil
 }
 
-// An asker takes at most so many pages of one history, and so many bytes. That is enough for a usual passport
-// that has used up the default quota on each day of ten years.
+// Limits on the pages and total bytes that a client accepts for one history. They suffice for a typical passport that has used
+// its full default quota every day for ten years.
 const (
 	MaxPages      = 1024
 	MaxPagesBytes = 256 << 20
 )
 
-// ParsePages reads the pages of one bundle, which stand one after the other, and joins them. The error's kind
-// is Unverifiable.
+// ParsePages parses the concatenated pages of one bundle and joins them. The error's kind is Unverifiable.
 func ParsePages(raw []byte) (joined *Bundle, err error) {
 	for n := 0; n < MaxPages; n++ {
 		d := jsontext.NewDecoder(bytes.NewBuffer(raw[:min(len(raw), MaxBundle)]))
@@ -222,7 +220,7 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 	return nil, wrong("the bundle has more than %d pages", MaxPages)
 }
 
-// Next returns the count from which the next page has to continue. ok is false if there is no next page.
+// Next returns the from parameter with which to request the next page. ok is false if this is the last page.
 func (b *Bundle) Next() (from uint64, ok bool) {
 	if b.Record == nil || !b.Record.More {
 		return 0, false
@@ -230,7 +228,7 @@ func (b *Bundle) Next() (from uint64, ok bool) {
 	return b.Record.From + b.Record.leaves(), true
 }
 
-// leaves returns how many leaves the entries have.
+// leaves returns the number of log leaves that h.Entries produce.
 func (h *History) leaves() (n uint64) {
 	for i := range h.Entries {
 		n += h.Entries[i].leaves()
@@ -245,8 +243,8 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo removes the entries before the count from, which the asker has proved before. It changes nothing unless an entry ends
-// there. The entries need no check: Verify compares the asker's own with the map.
+// SkipTo drops the entries for the first from leaves, which the client has already verified. It does nothing unless from falls on
+// an entry boundary. The dropped entries need no check, because Verify compares the client's own history with the map.
 func (h *History) SkipTo(from uint64) {
 	at := h.From
 	rest := h.Entries
@@ -260,13 +258,13 @@ func (h *History) SkipTo(from uint64) {
 
 	h.From = from
 	h.Entries = rest
-	if len(rest) == 0 { // the form of a history without news
+	if len(rest) == 0 { // a history without new entries must have neither From nor Closings
 		h.From = 0
 		h.Closings = nil
 	}
 }
 
-// Bytes are written in base64url without padding.
+// Bytes is a byte slice that is encoded as unpadded base64url.
 type Bytes []byte
 
 // MarshalText implements encoding.TextMarshaler.
@@ -278,7 +276,7 @@ func (b *Bytes) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Bytes32 are 32 bytes, written in base64url without padding.
+// Bytes32 is a 32-byte array that is encoded as unpadded base64url.
 type Bytes32 [32]byte
 
 // MarshalText implements encoding.TextMarshaler.

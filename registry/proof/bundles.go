@@ -7,24 +7,24 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// part is what a bundle does not have in common with the bundles of other records under the same seal.
+// part holds the record-specific fields of a bundle. All bundles under one seal share the other fields.
 type part struct {
 	Record    *History    `json:"record"`
 	Providers []History   `json:"providers,omitempty"`
 	Strands   []Placement `json:"strands,omitempty"`
 }
 
-// Part returns the JSON of a record's bundle without its seal and its policy. WithPart reads it again.
+// Part encodes a record's bundle as JSON without its seal and policy. WithPart reassembles the bundle.
 func (b *Bundle) Part() []byte {
 	text, err := json.Marshal(part{b.Record, b.Providers, b.Strands}, jsontext.EscapeForHTML(false))
 	if err != nil {
-		panic(err) // as in JSON
+		panic(err) // unreachable: see Bundle.JSON
 	}
 	return text
 }
 
-// WithPart returns the bundle of a record, from its Part and the bundle of the policy, b. It has the policy if it has
-// entries to judge, like one that was asked for alone. The error's kind is Unverifiable.
+// WithPart reassembles a record's bundle from the output of Part and from b, the policy's bundle. Like an individually requested
+// bundle, the result includes the policy only if the record has entries to validate. The error's kind is Unverifiable.
 func (b *Bundle) WithPart(raw []byte) (*Bundle, error) {
 	var p part
 	if len(raw) > MaxBundle || jws.DecodeJSON(raw, &p) != nil || p.Record == nil {

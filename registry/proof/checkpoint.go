@@ -14,36 +14,35 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Origin returns the name of a country's log: <host>/<country>, or <host>/<country>/<epoch>
-// unless epoch is 0.
-func Origin(host string, country registry.Country, epoch uint64) string {
-	if epoch == 0 {
+// Origin returns the name of a country's log: <host>/<country>/<timelineNumber>, or <host>/<country> if the number is 0.
+func Origin(host string, country registry.Country, timelineNumber uint64) string {
+	if timelineNumber == 0 {
 		return host + "/" + string(country)
 	}
-	return fmt.Sprintf("%s/%s/%d", host, country, epoch)
+	return fmt.Sprintf("%s/%s/%d", host, country, timelineNumber)
 }
 
-// SplitOrigin returns the country and the epoch that Origin was given. It does not check the origin.
+// SplitOrigin extracts the country and the timeline number from a log's origin. It does not validate the origin.
 func SplitOrigin(origin string) (registry.Country, uint64) {
 	_, rest, _ := strings.Cut(origin, "/")
 	country, suffix, _ := strings.Cut(rest, "/")
-	epoch, _ := strconv.ParseUint(suffix, 10, 64)
-	return registry.Country(country), epoch
+	timelineNumber, _ := strconv.ParseUint(suffix, 10, 64)
+	return registry.Country(country), timelineNumber
 }
 
-// Text returns what a log signs: origin, size and root, as C2SP tlog-checkpoint specifies.
+// Text returns the checkpoint body that the log signs: origin, size and root, as C2SP tlog-checkpoint specifies.
 func (c Checkpoint) Text() string {
 	return string(log.Checkpoint{Origin: c.Origin, Size: uint64(c.Size), Hash: c.Root[:]}.Marshal())
 }
 
-// ParseCheckpoint reads origin, size and root from a signed checkpoint. It checks no signature, so it proves
-// nothing. The error's kind is Unverifiable.
+// ParseCheckpoint parses the origin, size and root of a signed checkpoint, without verifying any signature. The error's kind is
+// Unverifiable.
 func ParseCheckpoint(signed string) (Checkpoint, error) {
 	text := signed[:strings.LastIndex(signed, "\n\n")+1]
 	name, _, _ := strings.Cut(text, "\n")
 	var c log.Checkpoint
 	if _, err := c.Unmarshal([]byte(text)); err != nil || string(c.Marshal()) != text {
-		// Witnesses do not compare any further lines.
+		// Reject extension lines, because witnesses do not compare them.
 		return Checkpoint{}, wrong("checkpoint of %.80s: expected three lines: origin, size and root", name)
 	}
 	if len(c.Hash) != len(merkle.Hash{}) || c.Size == 0 || c.Size > math.MaxInt64 {
@@ -52,7 +51,7 @@ func ParseCheckpoint(signed string) (Checkpoint, error) {
 	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: signed}, nil
 }
 
-// SealProof returns the member log of a bundle. hashes prove that the seal is the last leaf of c.
+// SealProof returns the value for Bundle.Log. hashes is the inclusion proof of the seal as the last leaf of c.
 func (c Checkpoint) SealProof(hashes []merkle.Hash) string {
 	p := tlogproof.TLogProof{Index: uint64(c.Size - 1), Checkpoint: []byte(c.Note)}
 	for _, h := range hashes {
@@ -61,17 +60,17 @@ func (c Checkpoint) SealProof(hashes []merkle.Hash) string {
 	return string(p.Marshal())
 }
 
-// Checkpoint returns the checkpoint that the bundle claims, as ParseCheckpoint does.
+// Checkpoint parses the bundle's checkpoint with ParseCheckpoint, without verifying it.
 func (b *Bundle) Checkpoint() (Checkpoint, error) {
 	_, signed, _ := strings.Cut(b.Log, "\n\n")
 	return ParseCheckpoint(signed)
 }
 
-// ErrOtherRoot says that a stored log is intact, and has another root at some size than was asked for.
+// ErrOtherRoot means that a stored log is intact, but its root hash at the given size differs from the expected hash.
 var ErrOtherRoot = errors.New("the stored log has another root hash than expected")
 
-// Extends checks that the log of c begins with all leaves of an older checkpoint of the same origin. tiles
-// are those of c, and need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
+// Extends checks that c is consistent with an older checkpoint of the same origin. tiles serves c's log, and need not be trusted.
+// Errors from tiles are passed through; all others are of kind Unverifiable.
 func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	switch {
 	case c.Origin != older.Origin:
@@ -91,15 +90,15 @@ func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	return err
 }
 
-// Prefix is the beginning of a log.
+// Prefix describes the first Size leaves of a log, with a proof that the log extends them.
 type Prefix struct {
 	Size             int64         `json:"size"`
 	Root             merkle.Hash   `json:"root"`
-	ConsistencyProof []merkle.Hash `json:"growth"` // consistency proof from there to the whole log (RFC 6962)
+	ConsistencyProof []merkle.Hash `json:"growth"` // from the prefix to the whole log (RFC 6962)
 }
 
-// Prefix proves the root of the first size leaves of the log, 1 to all of them. tiles are those of c, and
-// need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
+// Prefix returns the root and consistency proof for the first size leaves of the log, where 1 <= size <= c.Size. tiles serves c's
+// log, and need not be trusted. Errors from tiles are passed through; all others are of kind Unverifiable.
 func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 	p := Prefix{Size: size, Root: c.Root}
 	if size == c.Size {
@@ -122,7 +121,7 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 	return p, err
 }
 
-// BeginsWith reports whether p is proved to be the beginning of the log of c.
+// BeginsWith reports whether p's consistency proof shows that c's log begins with p.
 func (c Checkpoint) BeginsWith(p Prefix) bool {
 	return merkle.CheckConsistency(p.ConsistencyProof, c.Size, c.Root, p.Size, p.Root) == nil
 }

@@ -34,7 +34,7 @@ var (
 	verifierFiles = []string{"bundle.go", "checkpoint.go", "move.go", "policy.go", "record.go", "seal.go", "strand.go",
 		"subject.go", "verify.go", "zone.go"}
 
-	// otherFunctions are in those files, and no part of verifying a bundle.
+	// otherFunctions are the functions in verifierFiles that play no part in verifying a bundle.
 	otherFunctions = []string{"Extends", "Prefix", "Open", "everOf", "formerLog", "completeFormerLogs", "successor"}
 
 	errorExpression = regexp.MustCompile(`^(err$|unsigned$|reasonError\{|(wrong|missing|rewritten|checkErased|\w+\.Errorf|cmp\.Or)\()`)
@@ -76,7 +76,7 @@ func TestEachCheckHasAVector(t *testing.T) {
 	t.Logf("%d checks", len(checks))
 }
 
-// printEnforcedChecks prints each check without which a forged vector is accepted.
+// printEnforcedChecks disables each failing check in turn, and prints its name if the forged vector is then accepted.
 func printEnforcedChecks(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(bundlesDir, "invalid_*"))
 	check(t, err)
@@ -100,7 +100,7 @@ func printEnforcedChecks(t *testing.T) {
 }
 
 func accepts(verify func() error) bool {
-	defer func() { _ = recover() }() // a verifier that crashes accepts nothing
+	defer func() { _ = recover() }() // a panic counts as a rejection
 	return verify() == nil
 }
 
@@ -133,7 +133,7 @@ type instrumenter struct {
 	names map[string]bool
 
 	file, function string
-	lastCall       string // that has set err
+	lastCall       string // the most recent call that assigned err
 }
 
 func (in *instrumenter) visit(node ast.Node) bool {
@@ -141,7 +141,7 @@ func (in *instrumenter) visit(node ast.Node) bool {
 	case *ast.FuncDecl:
 		in.function = n.Name.Name
 		return !slices.Contains(otherFunctions, in.function)
-	case *ast.FuncLit: // its err is another variable
+	case *ast.FuncLit: // a closure has its own err
 		return false
 	case *ast.AssignStmt:
 		call, isCall := n.Rhs[0].(*ast.CallExpr)
@@ -173,7 +173,7 @@ func endsInError(body []ast.Stmt) bool {
 	case *ast.AssignStmt:
 		value := types.ExprString(last.Rhs[0])
 		return strings.HasPrefix(value, "wrong(") || strings.HasPrefix(value, "registry.Errorf(")
-	case *ast.BranchStmt: // a cosignature does not count
+	case *ast.BranchStmt: // continue skips an invalid cosignature
 		return last.Tok == token.CONTINUE
 	}
 	return false

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// WithWitnessesOf returns a Trust with the logs of t, whose quorum needs both that of t and that of other. A witness whose key
-// is in both keeps its name and URL from t.
+// WithWitnessesOf returns a Trust that has t's logs, and requires both t's quorum and other's. A witness whose key appears in
+// both keeps its name and URL from t.
 func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both := *t
 	both.witnesses = slices.Clone(t.witnesses)
@@ -16,7 +16,7 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both.sum = sha256.Sum256(slices.Concat(t.sum[:], other.sum[:]))
 	both.keysSum = sha256.Sum256(slices.Concat(t.keysSum[:], other.keysSum[:]))
 
-	// A name in a file has no space, so these names are free.
+	// Names in a trust file contain no spaces, so the names generated here cannot collide with them.
 	renamed := map[string]string{none: none}
 	for name := range other.groups {
 		renamed[name] = name + " (2)"
@@ -46,13 +46,13 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	return &both
 }
 
-// IsFirstQuorum is IsQuorum for only the first of the two files that WithWitnessesOf has combined. If that file demands no
-// cosignature, or t is a single file, it is the same as IsQuorum.
+// IsFirstQuorum is like IsQuorum, but for a Trust from WithWitnessesOf it tests only the first file's quorum. It equals IsQuorum
+// if that file requires no cosignature, or if t was not combined.
 func (t *Trust) IsFirstQuorum(names map[string]bool) bool {
 	return t.has(cmp.Or(t.firstQuorum, t.quorum), names)
 }
 
-// addWitness adds a witness unless t has its key. It returns the witness's name in t.
+// addWitness adds w unless t already has its key. It returns the witness's name in t.
 func (t *Trust) addWitness(w Witness) string {
 	if i := slices.IndexFunc(t.witnesses, func(known Witness) bool { return known.Key == w.Key }); i >= 0 {
 		return t.witnesses[i].Name

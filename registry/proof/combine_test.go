@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Both files have a witness named "a", with different keys, and the same key under the names "b" and "shared".
+// Each trust file has a witness named "a", with different keys. They also share one key, named "b" in one and "shared" in the
+// other.
 func TestCombinedTrustNeedsBothQuorums(t *testing.T) {
 	key := func(name string) string {
 		_, public, _ := note.GenerateKey(rand.Reader, name)

@@ -1,37 +1,33 @@
-// Package proof checks the answers of a registry without trusting the machine that gave them. A
-// [Bundle] is an answer with everything that proves it. [Verify] checks it, and returns an [Answer] with what
-// was proved. A [Trust] says whose signatures that takes.
+// Package proof verifies a registry's responses without trusting the machine that served them. A [Bundle] is a response together
+// with its proofs. [Verify] checks a bundle and returns the proved facts as an [Answer]. A [Trust] specifies the signatures that
+// Verify requires.
 //
-// The package has no I/O, clock or goroutine. Nodes make bundles with it from what they stored; resolvers and
-// wallets verify them. Start reading at Verify (verify.go) and Bundle (bundle.go).
+// The package does no I/O, reads no clock and starts no goroutine. Nodes use it to build bundles from their stored data;
+// resolvers and wallets use it to verify them. Start reading at Verify (verify.go) and Bundle (bundle.go).
 //
 // # What a bundle proves
 //
-// A bundle is about one subject of a country's log, usually a record. It proves that, as of a seal at most
-// [MaxAge] old,
+// A bundle covers one subject of a country's log, usually a record. As of a seal at most [MaxAge] old, it proves that:
 //
-//   - the log has exactly these entries about the record, or none. So no change is missing, not even the
-//     last;
-//   - the rules in registry/DESIGN.md allow each of them, and what the record is after all of them;
-//   - of a strand, what its provider said last, and whether this still stands;
-//   - of a provider, its status and, if the asker knows its history, its endpoints;
+//   - the log holds exactly these entries for the record, or none, so not even the latest change is missing;
+//   - each entry obeys the rules in registry/DESIGN.md, and together they produce the returned record;
+//   - each strand comes with its provider's latest statement, and whether that statement is still valid;
+//   - each provider has the returned status and, if the client knows its history, the returned endpoints;
 //   - a quorum of witnesses has seen the same log.
 //
-// It does not prove that the registry accepted every operation that it was sent. It does not show strands
-// that the registry keeps from the asker: they look like decoys. The map is right only if auditors replay the
-// log, so a quorum needs one. And the log vouches for the first policy in it: nothing shows who could sign
-// that one.
+// A bundle does not prove that the registry accepted every operation submitted to it. Strands that the registry omits are
+// indistinguishable from decoys. The map is known to be correct only if auditors replay the log, so a quorum needs an auditor.
+// Only the log itself vouches for its first policy: nothing shows who was authorised to sign it.
 //
 // # Specification
 //
 // "What a reader checks" in registry/FORMAT.md specifies bundles, the trust file and each step of Verify.
 // registry/testdata/bundles has the test vectors.
 //
-// # What the asker remembers
+// # Reusing earlier results
 //
-// A verifier that keeps each [Subject] asks for less and notices more. It gives them to Verify as [Known],
-// and asks for what comes after [Subject.From]. An unchanged record then needs no entries, and a changed one
-// only the new ones. A registry that takes back what it proved before is found out. Endpoints are only shown
-// if the provider's history is known. So if a strand is withheld as [ProviderUnproved], verify the bundle of
-// the provider first.
+// A client that keeps each verified [Subject] downloads less and detects more. It passes them to Verify as [Known], and requests
+// only the entries after [Subject.From]. An unchanged record then needs no entries, and a changed one only the new entries.
+// Verify also detects a registry that retracts what it proved earlier. A strand has endpoints only if its provider's history is
+// known, so if a strand is withheld as [ProviderUnproved], verify the provider's bundle first.
 package proof

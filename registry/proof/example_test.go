@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A bundle is enough to find a person's data, offline and without trusting who sent it.
+// A bundle is enough to locate a person's data, offline and without trusting the sender.
 func Example() {
 	text, err := os.ReadFile("testdata/trust")
 	check(err)
@@ -19,7 +19,7 @@ func Example() {
 	bundle, err := proof.ParseBundle(text)
 	check(err)
 
-	now := time.Date(2026, 11, 17, 7, 22, 0, 0, time.UTC) // when it was asked for
+	now := time.Date(2026, 11, 17, 7, 22, 0, 0, time.UTC) // when the bundle was fetched
 	answer, err := proof.Verify(bundle, trust, nil, now)
 	check(err)
 	fmt.Println(answer.Record(bundle.Record.ID).Status(), "as of", answer.Time.Format(time.TimeOnly))

@@ -9,14 +9,14 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Every byte of a bundle counts: whatever bit is flipped, the bundle is refused. This tries every 16th byte.
+// Flipping a bit anywhere in a bundle must invalidate it. This test tries every 16th byte.
 func TestVerifyRefusesFlippedBits(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 1)
 }
 
-// flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be refused. Of every 16
-// bytes, it tries as many as parts says: 1 tries every 16th byte, and 16 tries them all.
+// flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be rejected. It tries parts out of
+// every 16 bytes, so 16 tries them all.
 func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
 

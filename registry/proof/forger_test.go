@@ -14,23 +14,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file has the steps from which the test vectors are made.
+// This file holds the helpers that build the test vectors.
 
 const day registry.Millis = 24 * 3600 * 1000
 
-// verifyArgs holds the inputs of a verifier. It begins with a valid bundle about Alice's passport and its strand, and each case
-// tampers with it.
+// verifyArgs holds the inputs to Verify. It starts out with a valid bundle for Alice's passport and its strand, which each test
+// case then tampers with.
 type verifyArgs struct {
 	*scene
 	b     *Bundle
 	trust string
 	now   time.Time
 
-	// These are optional.
+	// Optional inputs.
 	text     string         // replaces the JSON of b
-	pages    []*Bundle      // before b
-	earlier  *Bundle        // what the verifier has proved before
-	id       registry.ID    // the requested identifier, if it is not that of b
+	pages    []*Bundle      // the pages that precede b
+	earlier  *Bundle        // a bundle that the client verified earlier
+	id       registry.ID    // the requested identifier, if it differs from b's
 	admitted []jws.Multikey // the accreditation keys of the root zone
 }
 
@@ -45,9 +45,9 @@ func recordKey(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) 
 
 func logKey(origin string) string { return verifierKey(origin, logKeyType, key(origin)) }
 
-// Bundles.
+// Helpers that build bundles.
 
-// republish publishes a new seal, and rebuilds the bundle of Alice and the strand under it.
+// republish publishes a new seal, and rebuilds the bundle for Alice's passport and strand under it.
 func (q *verifyArgs) republish() {
 	q.publish()
 	q.b = q.bundle(q.alice, 0, q.strand)
@@ -77,7 +77,7 @@ func (q *verifyArgs) splitPages() {
 	q.b = q.bundle(q.alice, 2)
 }
 
-// continueHistory makes a bundle with only the entry that follows those of an earlier bundle.
+// continueHistory saves the current bundle as q.earlier, applies an update, and builds a bundle with only the new entry.
 func (q *verifyArgs) continueHistory() {
 	q.earlier = q.b
 	q.mustApply("safe", q.update())
@@ -85,9 +85,9 @@ func (q *verifyArgs) continueHistory() {
 	q.b = q.bundle(q.alice, 4)
 }
 
-// Signatures.
+// Helpers that alter signatures.
 
-// resign has the log and a quorum sign another text for the checkpoint.
+// resign replaces the checkpoint's body with the result of textOf, signed by the log and a quorum.
 func (q *verifyArgs) resign(textOf func(*log.Checkpoint) string) {
 	root := q.log.Root()
 	text := textOf(&log.Checkpoint{Origin: q.origin, Size: uint64(q.log.Size()), Hash: root[:]})
@@ -97,19 +97,19 @@ func (q *verifyArgs) resign(textOf func(*log.Checkpoint) string) {
 	q.b.Log = q.logProof(q.log.Size()-1, []byte(signed))
 }
 
-// signatureLineOf returns the first line of a note that has this signer's signature.
+// signatureLineOf returns the first signature line by signer in the note text.
 func signatureLineOf(text, signer string) string {
 	line := text[strings.Index(text, "— "+signer+" "):]
 	return line[:strings.Index(line, "\n")+1]
 }
 
-// padSignatures adds signatures of an unknown key, until the checkpoint has so many.
+// padSignatures appends signatures by an unknown key until the checkpoint has total signatures.
 func (q *verifyArgs) padSignatures(total int) {
 	missing := total - strings.Count(q.b.Log, "— ")
 	q.b.Log += strings.Repeat("— unknown.example AAAAAAAA\n", missing)
 }
 
-// cosignEarly has both witnesses cosign five minutes and so many milliseconds before the seal.
+// cosignEarly makes both witnesses cosign five minutes plus extra before the seal.
 func (q *verifyArgs) cosignEarly(extra registry.Millis) {
 	early := q.clock().Add(-5 * time.Minute)
 	q.cosigners[0].at = early
@@ -126,7 +126,7 @@ func (q *verifyArgs) requireNoQuorum() {
 }
 
 func breakNoteSignature(text, signer string) string {
-	const keyHashAndTime = 16 // characters of base64
+	const keyHashAndTime = 16 // in base64 characters
 	prefix := "— " + signer + " "
 	return changeCharacter(text, strings.Index(text, prefix)+len(prefix)+keyHashAndTime)
 }
@@ -152,7 +152,7 @@ func (q *verifyArgs) signed(content signable, signer string) string {
 	return msg.Compact()
 }
 
-// Policies.
+// Helpers that change the policy.
 
 func (q *verifyArgs) nextPolicy(accreditation ...string) registry.Policy {
 	p := *q.policy
@@ -167,14 +167,15 @@ func (q *verifyArgs) setSkew(seconds int64) {
 	q.setPolicy(p, "desk")
 }
 
-// replaceFirstPolicy makes text the only policy in the map, and proves it beside an absent record.
+// replaceFirstPolicy makes text the only policy in the map, and builds a bundle with it and an absent record.
 func (q *verifyArgs) replaceFirstPolicy(text string) {
 	delete(q.subjects, merkle.PolicyKey("fr"))
 	q.logPolicy(q.policy, text)
 	q.prove(unusedID(0))
 }
 
-// beginLogWithPolicy proves the vault under a first policy that is later than its status, and lacks the key that signed that.
+// beginLogWithPolicy builds the vault's bundle for a log whose first policy is newer than the vault's status, and does not list
+// the key that signed the status.
 func (q *verifyArgs) beginLogWithPolicy(version uint64) {
 	p := q.nextPolicy("new desk")
 	p.Version = version
@@ -182,20 +183,21 @@ func (q *verifyArgs) beginLogWithPolicy(version uint64) {
 	q.prove(q.vault)
 }
 
-// takeOver logs the policy of a successor, which the trust file names from this epoch on. The seals have the epoch 1.
-func (q *verifyArgs) takeOver(epoch int) {
-	q.trust += SuccessorLine(fmt.Sprint(originFR, "/", epoch), key("successor").Multikey())
+// takeOver logs a policy signed by a successor operator, which the trust file admits from timelineNumber on. The scene's seals
+// have timeline number 1.
+func (q *verifyArgs) takeOver(timelineNumber int) {
+	q.trust += SuccessorLine(fmt.Sprint(originFR, "/", timelineNumber), key("successor").Multikey())
 	q.setPolicy(q.nextPolicy("successor"), "successor")
 	q.republish()
 }
 
-// Operations.
+// Helpers that build operations.
 
 func (q *verifyArgs) update() registry.Content {
 	return q.draft(registry.Update, q.alice, passport([]string{"safe"}))
 }
 
-// recovery undoes Alice's last operation.
+// recovery drafts a recover operation that undoes Alice's last operation.
 func (q *verifyArgs) recovery() registry.Content {
 	c := q.draft(registry.Recover, q.alice, passport([]string{"safe"}))
 	c.Undo = c.Prev
@@ -208,7 +210,7 @@ func (q *verifyArgs) operation(c registry.Content, signer string) *registry.Oper
 	return op
 }
 
-// forge logs an operation without any checks, and proves its record.
+// forge logs an operation without validating it, and builds its record's bundle.
 func (q *verifyArgs) forge(c registry.Content, signer string) {
 	q.logUnchecked(key(signer), c)
 	q.prove(c.ID)
@@ -226,13 +228,13 @@ func (q *verifyArgs) erase() {
 	q.b = q.bundle(q.alice, 0)
 }
 
-// Statements.
+// Helpers that build statuses, acceptances and root zone versions.
 
 func (q *verifyArgs) status(status registry.OrgStatus) registry.StatusContent {
 	return registry.StatusContent{Sub: q.vault, Head: q.vault.Create(), Status: status, Epoch: 1, Iat: q.clock().Unix()}
 }
 
-// logStatus logs text as an accreditation of the vault, and proves the vault.
+// logStatus logs text as an accreditation of the vault, and builds the vault's bundle.
 func (q *verifyArgs) logStatus(text string) {
 	k := recordKey(q.vault)
 	q.logEntry(merkle.TypeActive, k, q.subject(k).orgStatuses, text)
@@ -256,7 +258,7 @@ func zoneVersion(n int) string {
 	return fmt.Sprintf(`{"root":{"version":1,"sha256":"%064d"},"targets":{"version":%d,"sha256":"%064d"}}`, 1, n, n)
 }
 
-// logZone logs text as the first version of the root zone, and proves it.
+// logZone logs text as the first version of the root zone, and builds its bundle.
 func (q *verifyArgs) logZone(text string) {
 	q.logEntry(merkle.TypeZone, merkle.ZoneKey(), 0, text)
 	q.proveSubject(merkle.ZoneKey())
@@ -264,7 +266,7 @@ func (q *verifyArgs) logZone(text string) {
 	q.b.Subject.Last = &q.subject(merkle.ZoneKey()).entries[0]
 }
 
-// Moves. Alice moves from fr to de.
+// Helpers that move Alice's passport from fr to de.
 
 const transferSeq = 4
 
@@ -300,7 +302,7 @@ func (q *verifyArgs) arrival() registry.ArrivalContent {
 	return registry.ArrivalContent{Sub: q.alice, From: "fr", Seal: registry.DigestOf(q.seal.Root), Iat: q.now.Unix()}
 }
 
-// arrive takes the present bundle as the closing, logs the arrival in another country, and proves the passport there.
+// arrive logs the arrival in another country and builds the passport's bundle there, with the current bundle as the closing.
 func (q *verifyArgs) arrive(country registry.Country, arrival string) {
 	closing := q.closing()
 	carried := q.b.Record.Entries
@@ -312,7 +314,7 @@ func (q *verifyArgs) arrive(country registry.Country, arrival string) {
 	q.b.Record.Closings = []Closing{closing}
 }
 
-// enter continues with the new registry of another country, and with its trust file.
+// enter switches to a new registry in another country, and to its trust file.
 func (q *verifyArgs) enter(country registry.Country) {
 	reg := emptyMemRegistry(q.TB)
 	reg.now = q.memRegistry.now
@@ -328,7 +330,7 @@ func (q *verifyArgs) enter(country registry.Country) {
 	q.trust = trustAbroad(country)
 }
 
-// trustAbroad returns the trust file of another country, with the log of fr as a former log.
+// trustAbroad returns another country's trust file, which lists fr's log as a former log.
 func trustAbroad(country registry.Country) string {
 	former := logKey(originFR)
 	return strings.Replace(trustText, former, logKey(Origin("registry.example", country, 0)), 1) + FormerLogLine(former)

@@ -6,7 +6,8 @@ import (
 	"github.com/transparency-dev/formats/log"
 )
 
-// closingForgeries violate, within the old country's proof of a move, the steps for the log and the policy that step 24 repeats.
+// closingForgeries tamper with the source registry's proof of a move. They violate the log and policy checks that step 24 of
+// FORMAT.md repeats for a closing.
 var closingForgeries = map[string]forgery{
 	"a closing with extra data in the proof of its seal": {24, inClosing(func(q *verifyArgs) {
 		q.b.Log = strings.Replace(q.b.Log, "index", "extra AAAA\nindex", 1)
@@ -66,7 +67,7 @@ var closingForgeries = map[string]forgery{
 	}), "proof of its move 1: the policy names other keys for checkpoints"},
 }
 
-// inClosing moves Alice's passport, and lets tamper change the old country's bundle before it becomes the closing.
+// inClosing moves Alice's passport, and lets tamper modify the source registry's bundle before it is used as the closing.
 func inClosing(tamper func(*verifyArgs)) func(*verifyArgs) {
 	return func(q *verifyArgs) {
 		q.leave()

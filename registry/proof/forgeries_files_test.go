@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// bundlesDir has the forgeries as files, for other implementations. The README beside it explains them.
+// bundlesDir holds the test cases as files, for other implementations. The README beside it explains them.
 const bundlesDir = "../testdata/bundles"
 
-// bundleCase is one file of bundlesDir.
+// bundleCase is the format of a file in bundlesDir.
 type bundleCase struct {
 	About    string           `json:"about"`
 	Error    registry.Kind    `json:"error"`
@@ -36,7 +36,7 @@ type bundleCase struct {
 	Bundle   jsontext.Value   `json:"bundle"`
 }
 
-// caseText returns the file for a case, with one member on each line. A valid case has the step 0.
+// caseText returns a test case's file content, with one JSON member per line. For a valid case, c.step is 0.
 func caseText(t *testing.T, about string, c forgery) []byte {
 	q := newVerifyArgs(t)
 	c.tamper(q)
@@ -70,7 +70,8 @@ func caseText(t *testing.T, about string, c forgery) []byte {
 	return fmt.Appendf(text, " \"bundle\":%s}\n", cmp.Or(q.text, string(q.b.JSON())))
 }
 
-// loadCase reads a file as another verifier would, from nothing but its text. The result verifies the file's bundle.
+// loadCase parses a test vector using only its text, as another implementation would. It returns a function that verifies the
+// vector's bundle.
 func loadCase(t *testing.T, text []byte) (verify func() error) {
 	t.Helper()
 	var c bundleCase
@@ -98,7 +99,7 @@ func loadCase(t *testing.T, text []byte) (verify func() error) {
 		if _, err := Verify(b, trust, known, c.Time.Time()); err != nil {
 			return err
 		}
-		if c.ID != "" && b.Record.ID != c.ID { // the last step is the caller's
+		if c.ID != "" && b.Record.ID != c.ID { // Verify leaves the last step to its caller
 			return wrong("the bundle is not about the requested identifier")
 		}
 		return nil
@@ -112,7 +113,7 @@ func (c bundleCase) parse() (*Bundle, error) {
 	return ParsePages(append(slices.Concat(c.Pages...), c.Bundle...))
 }
 
-// expectFile compares a file of bundlesDir with the text that the test has made.
+// expectFile checks that the named file in bundlesDir contains want. With -update, it writes the file first.
 func expectFile(t *testing.T, name string, want []byte) {
 	t.Helper()
 	path := filepath.Join(bundlesDir, name)
@@ -138,7 +139,7 @@ func TestVerifyRefusesForgedBundles(t *testing.T) {
 				text := caseText(t, about, c)
 				verify := loadCase(t, text)
 				wantUnverifiable(t, verify(), c.wantText)
-				if len(text) < MaxBundle { // the one that is only too long needs no file
+				if len(text) < MaxBundle { // the oversized bundle is not saved as a file
 					expectFile(t, caseFile("invalid_", about), text)
 				}
 			})

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// historyForgeries violate the steps for policies and records.
+// historyForgeries violate FORMAT.md's verification steps for policies and records.
 var historyForgeries = map[string]forgery{
 	"a bad signature of the first policy": {13, func(q *verifyArgs) {
 		q.replaceFirstPolicy(breakSignature(q.signed(q.policy, "desk")))

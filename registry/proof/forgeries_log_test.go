@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// logForgeries violate the steps for the form, the log and the map.
+// logForgeries violate FORMAT.md's verification steps for the bundle's form, the log and the map.
 var logForgeries = map[string]forgery{
 	"a page of more than 1 MiB": {1, func(q *verifyArgs) {
 		q.text = "{" + strings.Repeat(" ", MaxBundle) + string(q.b.JSON()[1:])
@@ -208,7 +208,7 @@ var logForgeries = map[string]forgery{
 	"bits that do not rise": {9, func(q *verifyArgs) {
 		m := q.b.Record.Map
 
-		// Repeat the last step but one of the path. A step has 33 bytes.
+		// Repeat the path's second-to-last step. A step is 33 bytes.
 		step := len(m) - 33
 		q.b.Record.Map = append(append(m[:step:step], m[step-33:step]...), m[step:]...)
 	}, "expected ascending bits"},

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// mapForgeries have map proofs that only one part of step 9 refuses.
+// mapForgeries hold map proofs that each violate exactly one condition of step 9 in FORMAT.md.
 var mapForgeries = map[string]forgery{
 	"an absence from the proof of another subject": {9, func(q *verifyArgs) {
 		q.claimAbsence(recordKey(q.vault))
@@ -49,14 +49,14 @@ var mapForgeries = map[string]forgery{
 	}, "expected ascending bits"},
 }
 
-// The first byte of a map proof.
+// The forms of a map proof, which its first byte identifies.
 const (
 	formEmpty   = 0
 	formPresent = 1
 	formAbsent  = 2
 )
 
-// claimAbsence turns the real proof of a subject into a proof that Alice's passport is absent. That needs no key.
+// claimAbsence turns another subject's genuine map proof into a proof that Alice's passport is absent. This attack needs no key.
 func (q *verifyArgs) claimAbsence(other merkle.Key) {
 	q.prove(q.alice)
 	opening := q.subject(other).opening
@@ -79,7 +79,7 @@ type pathStep struct {
 	aside merkle.Hash
 }
 
-// proveInForgedMap seals the root to which a path leads from this opening of Alice's passport, and proves that opening.
+// proveInForgedMap computes a map root from opening o of Alice's passport and path, seals that root, and builds the bundle.
 func (q *verifyArgs) proveInForgedMap(o merkle.Opening, path ...pathStep) {
 	k := recordKey(q.alice)
 	value := o.Value()

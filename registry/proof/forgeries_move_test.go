@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// moveForgeries violate the steps for moves.
+// moveForgeries violate FORMAT.md's verification steps for moves between countries.
 var moveForgeries = map[string]forgery{
 	"a closing by an unknown log": {24, func(q *verifyArgs) {
 		q.move()

@@ -4,7 +4,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// strandForgeries violate the steps for strands, and what the bundle is about.
+// strandForgeries violate FORMAT.md's verification steps for strands and for the requested subject.
 var strandForgeries = map[string]forgery{
 	"a strand of somebody else": {28, func(q *verifyArgs) {
 		q.b = q.bundle(q.alice, 0, disclosure(q, q.vault, "other"))

@@ -8,15 +8,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// forgery is a way in which a registry could deceive a verifier. It has one flaw, so the forged entries are in the log.
+// forgery is one way in which a registry could deceive a verifier. Each has exactly one flaw, so forged entries are properly
+// logged.
 //
-// In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. The provider, the vault,
-// has 3: a create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the
-// quorum "both" needs the auditor and one witness. Times may be five minutes off, so the cases use six.
+// In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. Her provider, the vault, has 3: a
+// create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the quorum "both" needs
+// the auditor and one witness. Verify tolerates five minutes of skew, so the cases use six.
 type forgery struct {
-	step     int // of "What a reader checks" in FORMAT.md
+	step     int // the violated step of "What a reader checks" in FORMAT.md
 	tamper   func(*verifyArgs)
-	wantText string // a part of the error
+	wantText string // a substring of the expected error
 }
 
 var forgeries = []map[string]forgery{logForgeries, mapForgeries, historyForgeries, moveForgeries, closingForgeries, strandForgeries}

@@ -39,8 +39,7 @@ func FuzzParseBundle(f *testing.F) {
 	})
 }
 
-// FuzzParsePages checks that every failure has the kind Unverifiable. The seed is a history that is split after its first
-// entry.
+// FuzzParsePages checks that every failure has the kind Unverifiable. The seed is a history split after its first entry.
 func FuzzParsePages(f *testing.F) {
 	s := newScene(f)
 	first := s.bundle(s.alice, 0)
@@ -55,7 +54,7 @@ func FuzzParsePages(f *testing.F) {
 	})
 }
 
-// FuzzParseCheckpoint checks that a parsed checkpoint is written as the same text that was signed.
+// FuzzParseCheckpoint checks that a parsed checkpoint re-encodes to the text that was signed.
 func FuzzParseCheckpoint(f *testing.F) {
 	s := newScene(f)
 	c, _ := s.bundle(s.alice, 0).Checkpoint()
@@ -86,7 +85,7 @@ func FuzzParseTrust(f *testing.F) {
 	})
 }
 
-// FuzzCheckpoint reaches the code behind the signature of a log: the log signs any text.
+// FuzzCheckpoint signs each input with the log's key, in order to fuzz the code that runs after the signature check.
 func FuzzCheckpoint(f *testing.F) {
 	f.Add("registry.example/fr\n5\nAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\n")
 	trust := trustOf(f, strings.Replace(trustText, "quorum both", "quorum none", 1))

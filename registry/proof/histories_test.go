@@ -39,12 +39,12 @@ func TestHistories(t *testing.T) {
 			policy, err := registry.ParsePolicy([]byte(h.Policy), nil)
 			check(t, err)
 			if policy.Country != "fr" {
-				return // the registry has the log of one country
+				return // memRegistry only simulates the country fr
 			}
 
 			reg.logPolicy(policy, h.Policy)
 
-			// Histories contain invalid steps, whose refusals are ignored here.
+			// Histories also contain invalid steps, so errors are ignored.
 			for _, step := range h.Steps {
 				reg.now = step.Time
 				if op, err := registry.ParseOperation([]byte(step.Operation)); err == nil {
@@ -56,22 +56,22 @@ func TestHistories(t *testing.T) {
 
 			reg.publish()
 			for id := range reg.records {
-				// Verify the whole history (from entry 0), as a verifier that knows nothing yet (nil).
+				// Verify the whole history, without earlier results.
 				reg.compare(t, id, reg.bundle(id, 0), nil, false)
 			}
 		})
 	}
 }
 
-// fataler is a test of package testing or rapid.
+// fataler is the part of testing.TB that *rapid.T also implements.
 type fataler interface {
 	Helper()
 	Fatal(...any)
 	Fatalf(string, ...any)
 }
 
-// compare verifies a bundle about a record, and compares the result with what the registry has. If skipUndoStack is
-// set, it does not compare which operations can be undone.
+// compare verifies a record's bundle, and compares the result with the registry's own state. If skipUndoStack is set, it does not
+// compare which operations can be undone.
 func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Known, skipUndoStack bool) *Answer {
 	b, err := ParseBundle(b.JSON())
 	check(t, err)
@@ -86,10 +86,10 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 		return a
 	}
 
-	// The proved history must give the same head, record, accreditation and acceptances as the registry has.
+	// The verified history must yield the same head, record, accreditation and acceptances as the registry's state.
 	got := *r.History().Lineage()
 	expected := *want.Lineage()
-	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas
+	got.Recent, expected.Recent = nil, nil // Verify does not track quotas
 	if skipUndoStack {
 		got.Stack, expected.Stack = nil, nil
 	}

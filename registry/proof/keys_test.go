@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// testKey is an Ed25519 key made from a name, the same in every run.
+// testKey is an Ed25519 key derived deterministically from a name.
 type testKey struct {
 	ed25519.PrivateKey
 	public jws.PublicKey
@@ -28,7 +28,7 @@ func (k testKey) Public() jws.PublicKey             { return k.public }
 func (k testKey) Multikey() jws.Multikey            { return k.public.Multikey() }
 func (k testKey) Sign(input []byte) ([]byte, error) { return ed25519.Sign(k.PrivateKey, input), nil }
 
-// The algorithm bytes of keys for signed notes.
+// The key type bytes of C2SP signed-note.
 const (
 	logKeyType      = 1
 	cosignerKeyType = 4
@@ -53,10 +53,10 @@ func keyHash(name string, public []byte) uint32 {
 	return binary.BigEndian.Uint32(sum[:])
 }
 
-// cosigner signs as C2SP tlog-cosignature says, at a time that the test chooses.
+// cosigner makes C2SP tlog-cosignature signatures with a timestamp that the test chooses.
 type cosigner struct {
 	name string
-	key  string // name of the test key, if it is not name
+	key  string // the test key's name; defaults to name
 	at   time.Time
 }
 

@@ -19,7 +19,7 @@ import (
 
 const originFR = "registry.example/fr"
 
-// start is the time at which every registry begins: 17 November 2026.
+// start is the initial clock of every memRegistry: 17 November 2026.
 const start = registry.Millis(1_794_900_000_000)
 
 // memRegistry is a registry in memory. It applies the same rules as a node, and builds proof bundles from what it has
@@ -27,13 +27,13 @@ const start = registry.Millis(1_794_900_000_000)
 type memRegistry struct {
 	testing.TB
 	now       registry.Millis
-	batch     bool             // the clock stands still, as within one Raft entry
-	policy    *registry.Policy // in force
+	batch     bool             // freezes the clock, as within one Raft entry
+	policy    *registry.Policy // the current policy
 	records   map[registry.ID]*registry.Replay
 	subjects  map[merkle.Key]*subjectState
 	log       merkle.Log
 	tiles     tiles
-	sealedMap merkle.Map // at the last seal
+	sealedMap merkle.Map // the map as of the last seal
 	rows      *rows
 	seal      Seal
 	proof     string // C2SP tlog-proof of the seal
@@ -43,16 +43,16 @@ type memRegistry struct {
 	cosigners []cosigner
 }
 
-// subjectState is what the registry keeps of a subject.
+// subjectState is the registry's stored state for one subject.
 type subjectState struct {
 	opening     merkle.Opening
-	before      merkle.Opening // without the last leaf
+	before      merkle.Opening // the opening before the last leaf
 	entries     []Entry
-	orgStatuses uint64 // how many leaves have changed the status of an organisation
+	orgStatuses uint64 // number of an organisation's status leaves
 	orgStatus   registry.OrgStatus
 }
 
-// newMemRegistry returns a registry of the country fr with its first policy, whose accreditation key is "desk".
+// newMemRegistry returns a registry for the country fr, whose first policy has the accreditation key "desk".
 func newMemRegistry(tb testing.TB) *memRegistry {
 	reg := emptyMemRegistry(tb)
 	p := registry.DefaultPolicy("fr")
@@ -76,7 +76,7 @@ func emptyMemRegistry(tb testing.TB) *memRegistry {
 	}
 }
 
-// trust returns a trust file that demands both an auditor and one of two witnesses.
+// trust returns a Trust that requires the auditor and one of two witnesses.
 func (reg *memRegistry) trust() *Trust { return trustOf(reg, trustText) }
 
 func trustOf(tb testing.TB, text string) *Trust {
@@ -126,7 +126,7 @@ func (reg *memRegistry) append(leaves ...merkle.Leaf) {
 	}
 }
 
-// tick puts the clock forward, unless everything is to be in one Raft entry.
+// tick advances the clock by one second, unless reg.batch is set.
 func (reg *memRegistry) tick() {
 	if !reg.batch {
 		reg.now += 1000
@@ -158,7 +158,7 @@ func (reg *memRegistry) logPolicy(p *registry.Policy, text string) {
 	reg.tick()
 }
 
-// submit applies an operation, and logs it unless it is refused or known.
+// submit applies an operation, and logs it unless it is rejected or a duplicate.
 func (reg *memRegistry) submit(op *registry.Operation) error {
 	r := reg.records[op.ID]
 	if r == nil {
@@ -263,7 +263,7 @@ func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclo
 	return nil
 }
 
-// publish seals everything, and signs and cosigns the checkpoint.
+// publish builds the map, seals its root, and signs and cosigns the checkpoint.
 func (reg *memRegistry) publish() {
 	reg.Helper()
 	reg.rows = &rows{size: reg.log.Size()}
@@ -279,7 +279,7 @@ func (reg *memRegistry) publish() {
 	reg.publishRoot(reg.sealedMap.Root())
 }
 
-// publishRoot logs a seal with this root of the map, and signs and cosigns the checkpoint.
+// publishRoot logs a seal with the given map root, and signs and cosigns the checkpoint.
 func (reg *memRegistry) publishRoot(root merkle.Hash) {
 	reg.Helper()
 	reg.seal = Seal{Root: Bytes32(root), Epoch: 1, Time: reg.now}
@@ -290,7 +290,7 @@ func (reg *memRegistry) publishRoot(root merkle.Hash) {
 	reg.sign()
 }
 
-// sign makes the proof of the last leaf.
+// sign signs and cosigns a checkpoint, and sets reg.proof to the tlog-proof of the last leaf.
 func (reg *memRegistry) sign() {
 	reg.Helper()
 	root := reg.log.Root()
@@ -309,7 +309,7 @@ func (reg *memRegistry) sign() {
 	reg.proof = reg.logProof(reg.log.Size()-1, []byte(signed))
 }
 
-// signNote signs a text with the key of a log, and with those of others.
+// signNote signs text with the named log's key and with any other signers.
 func signNote(text, log string, others ...note.Signer) (string, error) {
 	signer, err := note.NewSigner(signerKey(log, key(log)))
 	if err != nil {
@@ -337,7 +337,7 @@ func (reg *memRegistry) mapProof(k merkle.Key) Bytes {
 	return p
 }
 
-// history returns the history of a record, without the leaves before from.
+// history returns a record's history, omitting its first from leaves.
 func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	k := merkle.RecordKey(string(id))
 	h := &History{ID: id, Map: reg.mapProof(k)}
@@ -364,15 +364,15 @@ func (reg *memRegistry) policyHistory() *History {
 	return &History{Map: reg.mapProof(k), Entries: reg.subject(k).entries}
 }
 
-// logEntry logs a text without any checks.
+// logEntry appends text to a subject's log without validating it.
 func (reg *memRegistry) logEntry(t merkle.Type, k merkle.Key, seq uint64, text string) {
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(t, k, seq, text)})
 	reg.tick()
 }
 
-// bundle returns the proof of a record and of the shown strands at the last seal. It leaves out the record's first
-// leaves, as many as from says, so 0 gives the whole history.
+// bundle builds the bundle for a record and the shown strands at the last seal. It omits the record's first from leaves, so 0
+// gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {
@@ -399,7 +399,7 @@ func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Di
 	return b
 }
 
-// tiles has the hashes of the log by level and index of the tile.
+// tiles holds the log's hashes, keyed by tile level and index.
 type tiles map[[2]int64][]byte
 
 func (t tiles) Tile(at merkle.Tile) ([]byte, error) {

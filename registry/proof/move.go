@@ -8,14 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// A passport that has moved has one history, and parts of it in the logs of several countries.
-// The bundle has all entries in their order. For each country that the passport has left, a Closing proves
-// that the entries up to there are in that country's log.
+// A passport that has moved has a single history, spread over the logs of several countries. Its bundle holds all entries in
+// order. For each country that the passport has left, a Closing proves that the entries up to the move are in that country's log.
 
 // MaxClosing is the maximum size of a Closing as JSON, in bytes.
 const MaxClosing = 128 << 10
 
-// Closing is a source's proof that it has closed a passport: the parts of its bundle beside the entries.
+// Closing is a source registry's proof that it closed a passport for a move: its bundle without the record's entries.
 type Closing struct {
 	Log    string  `json:"log"`
 	Seal   Seal    `json:"seal"`
@@ -23,7 +22,7 @@ type Closing struct {
 	Map    Bytes   `json:"map"`
 }
 
-// closed is what a Closing proves.
+// closed is the result of verifying a Closing.
 type closed struct {
 	country  registry.Country
 	epoch    uint64
@@ -32,7 +31,7 @@ type closed struct {
 	opening  merkle.Opening
 }
 
-// openClosings checks the signatures of the sources. It demands no quorum: the destination did, and the
+// openClosings verifies the source registries' closings. It requires no quorum: the destination checked that on arrival, and the
 // witnesses of that time may be gone.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
@@ -61,7 +60,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
-// stay returns the policies of the country in which the record is after the entries of s.
+// stay returns the policies of the country where the record lives after the entries replayed so far into s.
 func (v *verifier) stay(s *Subject) (policies, error) {
 	in := closed{country: v.log.country, policies: v.policies}
 	if s.arrivals < len(v.closings) {
@@ -74,9 +73,9 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 	return in.policies, nil
 }
 
-// close judges the entry by which a source has closed a passport. It commits to the transfer.
+// close validates the entry with which a source registry closed a passport. The entry's text repeats the transfer.
 func (v *verifier) close(s *Subject, e *Entry, under policies) error {
-	policy := under.at(e.Time - 1) // a policy of the same time may have come after it
+	policy := under.at(e.Time - 1) // a policy with the same timestamp may have been logged after the closing
 	s.history.SetPolicy(&policy.Policy)
 	if err := s.history.Close(e.Time); err != nil {
 		return err
@@ -84,7 +83,7 @@ func (v *verifier) close(s *Subject, e *Entry, under policies) error {
 	return s.add(merkle.TypeMoved, s.history.Lineage().Seq, e, e.Salt)
 }
 
-// arrive judges the entry after a closing. From it on, the leaves are in the log of the destination.
+// arrive validates the arrival that follows a closing. Its leaf and all later ones are in the destination's log.
 func (v *verifier) arrive(s *Subject, e *Entry) error {
 	a, err := registry.ParseArrival([]byte(e.JWS))
 	switch {
@@ -98,7 +97,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
 
-	s.closedIn = s.ClosedIn() // a copy, since the asker's Subject shares the map
+	s.closedIn = s.ClosedIn() // copy the map, which the client's Subject shares
 	s.closedIn[s.country] = v.closings[s.arrivals].epoch
 
 	to := s.history.Lineage().LastMove().To
@@ -124,7 +123,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	return s.add(merkle.TypeArrived, s.history.Lineage().Seq, e, e.Salt)
 }
 
-// checkPlace checks what a history says of where its record was, and of where it has gone.
+// checkPlace checks that h.Closings and h.To agree with the moves in s.
 func (v *verifier) checkPlace(h *History, s *Subject) error {
 	closings := s.arrivals
 	if len(h.Entries) == 0 {
@@ -143,18 +142,18 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 	return nil
 }
 
-// Left returns what the maps of other countries have of a passport that lived there, as its history proves.
+// Left returns the passport's opening in the map of each other country where it has lived, as proved by its history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn returns, for each country from which a passport has arrived elsewhere, the epoch of the log that last closed it there.
-// The map is never nil, and belongs to the caller.
+// ClosedIn returns, for each country that the passport has moved away from, the timeline number of the log that last closed it
+// there. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
-	epochs := map[registry.Country]uint64{}
-	maps.Copy(epochs, s.closedIn)
-	return epochs
+	numbers := map[registry.Country]uint64{}
+	maps.Copy(numbers, s.closedIn)
+	return numbers
 }
 
-// in returns what s says of the log of one country. s can be nil.
+// in returns the part of s that concerns the given country's log. s can be nil.
 func (s *Subject) in(country registry.Country) *Subject {
 	if s == nil || s.country == "" || s.country == country {
 		return s

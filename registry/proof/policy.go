@@ -9,8 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// policies has all policies of a registry since its log began, with the times from which on they were in
-// force.
+// policies lists every policy in a registry's log, each with the time at which it took effect.
 type policies []inForce
 
 type inForce struct {
@@ -19,7 +18,7 @@ type inForce struct {
 	signer jws.Multikey
 }
 
-// policy checks the history of the policy.
+// policy verifies the policy's history.
 func (v *verifier) policy(h *History) error {
 	if h.ID != "" || h.Closings != nil || h.To != "" {
 		return wrong("the policy has members that only a record has")
@@ -44,8 +43,8 @@ func (v *verifier) policy(h *History) error {
 	return nil
 }
 
-// applyPolicy judges one entry. The log begins with the policy that was then in force, whatever its version,
-// so nothing proves who could sign that one.
+// applyPolicy validates one policy entry. A log begins with the policy that was in force at the time, whatever its version, so
+// the first entry's signer cannot be checked.
 func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 	if err != nil {
@@ -74,15 +73,15 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	return s.add(merkle.TypePolicy, s.Opening.Count, e, e.Salt)
 }
 
-// policyInForce is the policy that an entry is judged by.
+// policyInForce is the policy against which an entry is validated.
 type policyInForce struct {
 	registry.Policy
 	first bool // the entry may be older than the first policy
 }
 
-// at returns the policy that judged the entries of this time. Entries of one Raft entry share their time, so
-// their order is not known. If a policy was among them, the result allows what this policy or the one before
-// it allows. A recovery window never gets shorter.
+// at returns the policy that applied to entries logged at t. All log entries from one Raft entry share a timestamp, so their
+// order is unknown. If the policy changed at t, the result allows whatever the old or the new policy allows. A recovery window
+// never gets shorter.
 func (ps policies) at(t registry.Millis) policyInForce {
 	next := slices.IndexFunc(ps, func(p inForce) bool { return p.from > t })
 	if next < 0 {
@@ -99,8 +98,8 @@ func (ps policies) at(t registry.Millis) policyInForce {
 	return merged
 }
 
-// checkIat refuses a signature that was dated ahead. How old it may be depended on the clock of a leader,
-// which nobody knows any more.
+// checkIat rejects an iat that lies too far after the entry's time t. It cannot reject an old iat, because that limit depended on
+// the leader's clock at the time.
 func (p *policyInForce) checkIat(iat int64, t registry.Millis) error {
 	if ahead := iat - t.Unix(); ahead > p.MaxClockSkew && !p.first {
 		return wrong("iat is %d s after the entry: expected at most %d", ahead, p.MaxClockSkew)

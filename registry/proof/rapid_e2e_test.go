@@ -14,8 +14,7 @@ func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 
-// A proof bundle is refused whichever byte has a flipped bit. A plain go test tries one of every 16 bytes, and this tries
-// all 16.
+// A plain go test flips a bit in every 16th byte of a bundle. This test covers every byte.
 func TestVerifyRefusesFlippedBitInEveryByte(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 16)

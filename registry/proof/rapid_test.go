@@ -13,8 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Verify must accept every history that a registry accepts, and reach the same state: both from scratch, and from what
-// the verifier has proved earlier.
+// Verify must accept every history that a registry accepts, and reach the same state, both from scratch and incrementally.
 func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
@@ -45,8 +44,8 @@ type randomHistory struct {
 	*scene
 	passports, organisations []registry.ID
 	seen                     map[merkle.Key]*Subject
-	policySigner             int  // number of the present accreditation key: see desk
-	skipUndoStack            bool // a policy shares its time with operations, so their window is not known
+	policySigner             int  // index of the current accreditation key: see accreditationKey
+	skipUndoStack            bool // a policy shares a timestamp with operations, so their recovery window is ambiguous
 }
 
 var keyNames = []string{"safe", "phone", "thief"}
@@ -69,7 +68,7 @@ func (p *randomHistory) organisation(t *rapid.T) *registry.Record {
 	return r
 }
 
-// operation tries an operation on one of these records. The rules may refuse it.
+// operation submits a random operation on one of the records in ids. The registry may reject it.
 func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
 	act := rapid.SampledFrom([]registry.Act{
 		registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover,
@@ -123,7 +122,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 	}
 }
 
-// status tries to accredit or suspend an organisation. The rules may refuse it.
+// status tries to accredit or suspend a random organisation. The registry may reject the status.
 func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
@@ -137,13 +136,13 @@ func (p *randomHistory) status(t *rapid.T) {
 	t.Logf("status: %v", err)
 }
 
-// acceptance has the vault accept or withdraw the strand of a passport. The rules may refuse it.
+// acceptance makes the vault accept or withdraw a random passport's strand. The registry may reject the statement.
 func (p *randomHistory) acceptance(t *rapid.T) {
 	id := rapid.SampledFrom(p.passports).Draw(t, "id")
 	t.Logf("acceptance: %v", p.submitAcceptance(id, p.strand, rapid.Bool().Draw(t, "accepted"), "sign-1"))
 }
 
-// accreditationKey returns the name of an accreditation key.
+// accreditationKey returns the name of the nth accreditation key.
 func (p *randomHistory) accreditationKey(n int) string {
 	if n == 0 {
 		return "desk"
@@ -167,7 +166,7 @@ func (p *randomHistory) newPolicy(t *rapid.T) {
 	p.setPolicy(next, signer)
 }
 
-// verifyAll verifies all records, and compares them with what the registry has.
+// verifyAll verifies all records, and compares them with the registry's own state.
 func (p *randomHistory) verifyAll(t *rapid.T) {
 	p.publish()
 	for _, id := range slices.Concat(p.organisations, p.passports) {

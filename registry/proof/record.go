@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// record checks the history of a passport or an organisation.
+// record verifies the history of a passport or an organisation.
 func (v *verifier) record(h *History) (*Subject, error) {
 	if h.ID == "" {
 		return nil, wrong("a record of the bundle has no id")
 	}
 
-	// A passport of foreign birth must come with its history, which shows that it has moved here.
+	// A passport created in another country must come with the history that shows its move to this one.
 	before := v.known(merkle.RecordKey(string(h.ID)))
 	c := h.ID.Country()
 	foreign := c != v.log.country && v.home.Of(h.ID) != v.log.country
@@ -52,8 +52,8 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	return s, nil
 }
 
-// checkErased checks what can be known of an erased record: that it was deactivated before. Its entries are
-// gone.
+// checkErased checks that an erased record has no entries, and has enough leaves to include a deactivation. Nothing more can be
+// verified once the entries are gone.
 func checkErased(h *History, s, before *Subject) error {
 	least := uint64(3) // create, deactivate, erase
 	if before != nil {
@@ -76,7 +76,7 @@ func checkErased(h *History, s, before *Subject) error {
 	return nil
 }
 
-// apply judges one entry of a record by the rules in registry/DESIGN.md.
+// apply validates one entry of a record against the rules in registry/DESIGN.md, and adds it to s.
 func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if s.history == nil {
 		s.history = registry.ReplayPast(id.Country(), *v.policies[0].Policy)
@@ -90,7 +90,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	case l == nil:
 	case l.Kind == registry.Organisation && typOf(e.JWS) == registry.TypStatus:
 		return v.applyStatus(s, id, e)
-	case e.OrgStatus != nil: // changeOrgStatus judges that
+	case e.OrgStatus != nil: // validated by changeOrgStatus below
 	case l.Status == registry.Moved:
 		return v.arrive(s, e)
 	case l.Leaving() && e.JWS == s.history.Operation(l.Seq).Operation.Message().Compact():
@@ -158,7 +158,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if err := policy.checkIat(st.Iat, e.Time); err != nil {
 		return err
 	}
-	if policy.first && v.policies[0].Version > 1 { // the log lacks the earlier policies, and so their keys
+	if policy.first && v.policies[0].Version > 1 { // the log lacks the earlier policies and their keys
 		policy.Accreditation = []jws.Multikey{st.Signer}
 	}
 
@@ -178,7 +178,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	return s.add(orgStatusTypes[st.Status], s.orgStatuses-1, e, e.Salt)
 }
 
-// typOf returns the type in the header of a JWS, or "" if it is none.
+// typOf returns the typ header of a compact JWS, or "" if the header is malformed.
 func typOf(compact string) string {
 	encoded, _, _ := strings.Cut(compact, ".")
 	plain, err := jws.DecodeBase64(encoded)

@@ -64,7 +64,7 @@ func organisation(name, url string) *registry.Record {
 	}
 }
 
-// disclosure hides a strand behind a salt that is the same in every run.
+// disclosure returns a public strand's disclosure, with a deterministic salt.
 func disclosure(tb testing.TB, provider registry.ID, id string) registry.Disclosure {
 	tb.Helper()
 	salt := sha256.Sum256([]byte(id))
@@ -75,15 +75,15 @@ func disclosure(tb testing.TB, provider registry.ID, id string) registry.Disclos
 	return d
 }
 
-// scene is a small country: a vault, and a passport with a strand there.
+// scene is a test fixture: a registry with one provider (the vault), and Alice's passport with a strand in that vault.
 type scene struct {
 	*memRegistry
 	vault, alice registry.ID
 	strand       registry.Disclosure
 }
 
-// newScene makes a vault, which is accredited, and Alice's passport with a strand that the vault accepts. A
-// thief used Alice's phone. She undid that with the key in her safe.
+// newScene registers an accredited vault, and Alice's passport with a strand that the vault has accepted. The passport's history
+// includes an update by a thief with her phone's key, which she undid with the key in her safe.
 func newScene(tb testing.TB) *scene {
 	tb.Helper()
 	s := &scene{memRegistry: newMemRegistry(tb)}
@@ -109,7 +109,7 @@ func newScene(tb testing.TB) *scene {
 
 func (reg *memRegistry) clock() time.Time { return reg.now.Time() }
 
-// verify verifies a bundle that must be good, after a trip through JSON.
+// verify round-trips a bundle through JSON and verifies it. Any error fails the test.
 func (reg *memRegistry) verify(b *Bundle, known Known) *Answer {
 	reg.Helper()
 	parsed, err := ParseBundle(b.JSON())
@@ -119,7 +119,7 @@ func (reg *memRegistry) verify(b *Bundle, known Known) *Answer {
 	return a
 }
 
-// logUnchecked puts an operation into the log that the rules do not allow.
+// logUnchecked logs an operation without validating it.
 func (reg *memRegistry) logUnchecked(signer testKey, c registry.Content) {
 	reg.Helper()
 	op, err := c.Sign(signer)
@@ -127,7 +127,7 @@ func (reg *memRegistry) logUnchecked(signer testKey, c registry.Content) {
 	reg.logEntry(actTypes[op.Act], merkle.RecordKey(string(op.ID)), op.Seq, op.Message().Compact())
 }
 
-// rewriteSalt gives an entry of a record another salt, as if the registry had written it anew.
+// rewriteSalt changes the salt of one of a record's entries and republishes, as if the registry had rewritten history.
 func (reg *memRegistry) rewriteSalt(id registry.ID, entry int) {
 	reg.Helper()
 	k := merkle.RecordKey(string(id))

@@ -17,31 +17,31 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Times that Verify demands.
+// Time limits that Verify enforces.
 const (
-	MaxAge  = 5 * time.Minute // of a seal, and of the moment at which its quorum was complete
-	MaxSkew = 5 * time.Minute // between seal and cosignature; also how far ahead of now a seal may be
+	MaxAge  = 5 * time.Minute // maximum age of a seal, and of the cosignature that completed its quorum
+	MaxSkew = 5 * time.Minute // maximum offset between a seal and a cosignature; also how far in the future a seal may be
 )
 
 // Checkpoint is a signed state of a log. Its seal commits to the map, and so to everything in an Answer.
 type Checkpoint struct {
 	Origin string
 	Size   int64
-	Root   merkle.Hash // of the log
-	Note   string      // the signed text; two of one size with different roots prove a fork
-	Epoch  uint64      // of the log
+	Root   merkle.Hash // the log's root hash
+	Note   string      // the signed text; two notes with the same size and different roots prove a fork
+	Epoch  uint64      // timeline number
 
-	// Time is the time as of which everything is proved: that of the seal, or the one at which its quorum was
-	// complete, whichever is older.
+	// Time is the moment at which the proofs hold: the seal's time, or the time of the cosignature that completed the quorum,
+	// whichever is earlier.
 	Time   time.Time
-	Quorum string // the witness or group of the trust file that cosigned; "none" if none had to
+	Quorum string // the trust file's witness or group that cosigned; "none" if no cosignature was required
 }
 
-// opened is a checkpoint that a log of the trust file signed.
+// opened is a checkpoint with a verified signature from a log in the trust file.
 type opened struct {
 	Checkpoint
 	log  *origin
-	sigs []note.Signature // all that are good: of the log, and of witnesses
+	sigs []note.Signature // all valid signatures, by the log and by witnesses
 }
 
 // Sealed is a seal with the proof that it is the last leaf of a signed log. Every bundle begins with one.
@@ -53,8 +53,8 @@ type Sealed struct {
 // Sealed returns the part of the bundle that does not depend on a subject.
 func (b *Bundle) Sealed() Sealed { return Sealed{b.Log, b.Seal} }
 
-// Open checks that a log of the trust file has signed the seal, and returns its checkpoint with the epoch and
-// the time of the seal. It checks neither quorum nor age. The error's kind is Unverifiable.
+// Open verifies that a log in the trust file signed the seal, and returns the checkpoint with the seal's timeline number and
+// time. It checks neither quorum nor age. The error's kind is Unverifiable.
 func (b Sealed) Open(trust *Trust) (Checkpoint, error) {
 	c, err := b.open(trust)
 	if err != nil {
@@ -93,14 +93,14 @@ func (b Sealed) open(trust *Trust) (*opened, error) {
 	return c, nil
 }
 
-// openCheckpoint checks the signature of the log.
+// openCheckpoint parses a checkpoint and verifies the log's signature on it.
 func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	name, _, _ := strings.Cut(text, "\n")
 	o := trust.logs[name]
 	if o == nil {
 		return nil, wrong("the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
-	if len(text) > MaxCheckpoint { // it would be of no use as evidence
+	if len(text) > MaxCheckpoint { // too large to submit as evidence
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
 	}
 
@@ -138,7 +138,7 @@ func signedBy(sigs []note.Signature, v note.Verifier) *note.Signature {
 	return &sigs[i]
 }
 
-// checkTime checks the quorum and the freshness.
+// checkTime checks that the checkpoint has a quorum of cosignatures and is fresh. It sets c.Quorum and c.Time.
 func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	if ahead := seal.Sub(now); ahead > MaxSkew {
 		return wrong("the seal is %s ahead of this machine's clock: expected at most %s", ahead.Round(time.Second), MaxSkew)
@@ -151,7 +151,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 
 	c.Quorum = trust.quorum
 	c.Time = seal
-	if !complete.IsZero() && complete.Unix() < seal.Unix() { // a cosignature has whole seconds
+	if !complete.IsZero() && complete.Unix() < seal.Unix() { // cosignature times are in whole seconds
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {
@@ -161,8 +161,8 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	return nil
 }
 
-// complete returns when the quorum was complete, or zero if it needs nobody. A cosignature that was made too
-// long before or after the seal does not count: it would make an old seal look new.
+// complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores
+// cosignatures more than MaxSkew from the seal's time, which could make an old seal look new.
 func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, error) {
 	if t.quorum == none {
 		return time.Time{}, nil
@@ -211,27 +211,27 @@ func wrong(format string, args ...any) error {
 
 // Some errors of kind Unverifiable also wrap one of these reasons.
 var (
-	// ErrStale says that the seal was signed and cosigned, but more than MaxAge ago.
+	// ErrStale means that the seal was signed and cosigned, but more than MaxAge ago.
 	ErrStale = cause.SealTooOld.Errorf("the registry's signed timestamp (seal) is too old")
 
-	// ErrFewer says that a proof has fewer entries than were proved before.
+	// ErrFewer means that a proof shows fewer entries for a subject than an earlier proof did.
 	ErrFewer = errors.New("the proof shows fewer log entries for the same item than an earlier proof did")
 
-	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
+	// ErrNoQuorum means that the checkpoint lacks cosignatures, but the bundle is otherwise valid.
 	ErrNoQuorum = cause.NoQuorum.Errorf("the checkpoint lacks cosignatures from witnesses")
 
-	// ErrNotAdmitted says that the policy in force has a key which the verifier's root zone lacks.
+	// ErrNotAdmitted means that the registry's current policy lists a key that the verifier's root zone lacks.
 	ErrNotAdmitted = errors.New("the registry's policy has a key that the root zone lacks")
 )
 
-// EntryError is wrapped by an error of kind Unverifiable if one entry of the log is at fault, such as by a bad signature.
+// EntryError identifies an invalid log entry, such as one with a bad signature. An error of kind Unverifiable wraps it.
 type EntryError struct {
 	Time registry.Millis // registry time of the entry
 }
 
 func (EntryError) Error() string { return "an entry of the log is invalid" }
 
-// reasonError adds a reason to an error, and leaves its text as it is.
+// reasonError makes an error also match reason under errors.Is and errors.As, without changing its message.
 type reasonError struct{ refusal, reason error }
 
 func (e reasonError) Error() string   { return e.refusal.Error() }

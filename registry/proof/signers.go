@@ -19,12 +19,12 @@ import (
 // MaxCheckpoint is the maximum size of a checkpoint with all its signatures, in bytes.
 const MaxCheckpoint = 128 << 10
 
-// Log is what a trust file says of one log.
+// Log describes one log that a trust file lists.
 type Log struct {
 	Origin  string
-	Country registry.Country // empty for a log that is no registry's
+	Country registry.Country // empty if the log does not belong to a registry
 	Keys    []string         // note verifier keys
-	URLs    []string         // where it is served, if the file says so
+	URLs    []string         // where the log is served; optional
 }
 
 // Logs returns the logs in the order of the file.
@@ -44,10 +44,10 @@ func (t *Trust) LogKeys() (keys []string) {
 	return keys
 }
 
-// Sum returns the SHA-256 of the file. What was verified under one file need not hold under another.
+// Sum returns the SHA-256 of the trust file. Results verified under one trust file may be invalid under another.
 func (t *Trust) Sum() [sha256.Size]byte { return t.sum }
 
-// KeysSum is like Sum, but is the same for files that differ only in comments, spaces, URLs and the order of their lines.
+// KeysSum is like Sum, but ignores comments, white space, URLs and line order.
 func (t *Trust) KeysSum() [sha256.Size]byte { return t.keysSum }
 
 func sumOfKeys(text string) [sha256.Size]byte {
@@ -71,15 +71,15 @@ func sumOfKeys(text string) [sha256.Size]byte {
 	return sha256.Sum256([]byte(strings.Join(lines, "\n")))
 }
 
-// Names reports whether the file names a log with this origin.
+// Names reports whether the trust file lists a log with this origin.
 func (t *Trust) Names(origin string) bool { return t.logs[origin] != nil }
 
-// Open checks that a log of the file has signed a checkpoint. It ignores other signatures, and leaves them
-// out of the result's Note. Unlike Verify it takes all that C2SP tlog-checkpoint allows: size 0, and further
-// lines. Epoch is the one in the origin, or 0.
+// Open verifies that a log in the trust file signed a checkpoint. It ignores other signatures, and omits them from the result's
+// Note. Unlike Verify, it accepts everything that C2SP tlog-checkpoint allows, including size 0 and extension lines. The result's
+// Epoch is the timeline number in the origin, or 0.
 //
-// The error's kind is NotFound for another origin, Forbidden if the signature is missing or wrong, and
-// Invalid for a text that is no checkpoint.
+// The error's kind is NotFound for an unknown origin, Forbidden for a missing or bad signature, and Invalid for a malformed
+// checkpoint.
 func (t *Trust) Open(signed string) (Checkpoint, error) {
 	name, _, _ := strings.Cut(signed, "\n")
 	var c log.Checkpoint
@@ -103,31 +103,31 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 	for _, s := range n.Sigs {
 		text += signatureLine(s)
 	}
-	_, epoch := SplitOrigin(name)
-	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: text, Epoch: epoch}, nil
+	_, timelineNumber := SplitOrigin(name)
+	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: text, Epoch: timelineNumber}, nil
 }
 
 func signatureLine(s note.Signature) string { return "— " + s.Name + " " + s.Base64 + "\n" }
 
-// Witness is a witness or an auditor of a trust file.
+// Witness is a witness or an auditor listed in a trust file.
 type Witness struct {
-	Name string // in the trust file; its key has a name of its own
+	Name string // name in the trust file, which may differ from the name in Key
 	Key  string // note verifier key
-	URL  string // prefix of its addresses (C2SP tlog-witness), without a slash at the end; can be empty
+	URL  string // base URL (C2SP tlog-witness) without a trailing slash; can be empty
 
 	verifier note.Verifier
 }
 
-// Witnesses returns the witnesses that count for a log: all but those of the log's own operator.
+// Witnesses returns the witnesses whose cosignatures are accepted for a log: all except those run by the log's own operator.
 func (t *Trust) Witnesses(origin string) []Witness {
 	return slices.DeleteFunc(slices.Clone(t.witnesses),
 		func(w Witness) bool { return operator(w.verifier.Name()) == operator(origin) })
 }
 
-// IsQuorum reports whether the witnesses with these names are enough.
+// IsQuorum reports whether the named witnesses satisfy the quorum.
 func (t *Trust) IsQuorum(names map[string]bool) bool { return t.has(t.quorum, names) }
 
-// Cosignature finds the good signature of w on a checkpoint. It returns its line, and when it was made.
+// Cosignature finds w's valid cosignature on a checkpoint, and returns its signature line and timestamp.
 func (w Witness) Cosignature(signed string) (line string, at time.Time, ok bool) {
 	n, err := note.Open([]byte(signed), note.VerifierList(w.verifier))
 	if err == nil {

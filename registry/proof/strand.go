@@ -7,23 +7,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// ProviderUnproved withholds the endpoints of a strand because the asker does not know the history of its
-// provider. Verify the provider's own bundle first, and then this one again.
+// ProviderUnproved means that a strand's endpoints are withheld because the client lacks its provider's history. Verify the
+// provider's bundle first, and then verify this bundle again.
 const ProviderUnproved registry.Withheld = "provider-unproved"
 
-// Strand is a strand that the record has and the registry shows.
+// Strand is a verified strand: the registry disclosed it, and the record lists its digest.
 type Strand struct {
 	registry.Disclosure
-	Accepted  *registry.AcceptanceState // last statement of the provider; nil if none is known to stand
-	Endpoints []string                  // where the data are; empty if Withheld says why
+	Accepted  *registry.AcceptanceState // the provider's latest statement; nil unless it is known to be valid
+	Endpoints []string                  // the data's URLs; empty if Withheld is set
 	Withheld  registry.Withheld
-	Lapsed    bool // the provider accepted, with a key that it has declared stolen, or that no longer counts
+	Lapsed    bool // the provider accepted, but with a key that is declared stolen or no longer valid
 
-	// Last is the last statement about the strand in the log, or nil. If Withheld is ProviderForeign or
-	// ProviderUnproved, its signature was not checked: see registry.Keyring.Counts.
+	// Last is the latest logged statement about the strand, or nil. If Withheld is ProviderForeign or ProviderUnproved, its
+	// signature has not been verified: see registry.Keyring.Counts.
 	Last   *registry.Acceptance
 	Logged registry.Millis // registry time of Last
-	How    registry.Logged // that time, and how Last came into the log
+	How    registry.Logged // when and how Last entered the log
 }
 
 func (v *verifier) strands(b *Bundle) error {
@@ -35,13 +35,13 @@ func (v *verifier) strands(b *Bundle) error {
 		return v.version(b, history)
 	}
 	var record *registry.Record
-	if history != nil && history.Lineage().Status != registry.Deactivated { // the strands of a closed passport travel with it
+	if history != nil && history.Lineage().Status != registry.Deactivated { // a passport closed for a move keeps its strands
 		record = history.InForce()
 	}
 	return v.strandsIn(b, record, &v.answer.Strands)
 }
 
-// version checks a bundle that names a version. history is that of its record, and can be nil.
+// version verifies the strands of a bundle that sets Version. history is the record's history, and can be nil.
 func (v *verifier) version(b *Bundle, history *registry.Replay) error {
 	if history != nil {
 		for _, o := range history.Operations() {
@@ -90,13 +90,13 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	provider := v.answer.Record(d.Strand.Provider)
 	foreign := d.Strand.Provider.Country() != v.log.country
 	if foreign {
-		provider = new(Subject) // this log can prove nothing of it
+		provider = new(Subject) // this log proves nothing about a foreign provider
 	}
 	if provider == nil {
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
 
-	// A statement can be left behind in a move. That hides no more than leaving the strand out would.
+	// After a move, the provider's statement may be missing. That hides no more than omitting the strand would.
 	record := v.answer.Record(passport)
 	moved := record.arrivals > 0 || record.Status() == registry.Moved
 	if proved.Opening.Count > 0 && (p.Last != nil || !moved) {
@@ -123,8 +123,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	return s, nil
 }
 
-// hear checks the last statement of the provider. It sets s.Accepted if the statement stands. provider is nil
-// if its keys are not known.
+// hear verifies the provider's latest statement about a strand, and sets s.Accepted if the statement is still valid. provider is
+// nil if the provider's keys are unknown.
 func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, proved *Subject, provider *registry.Replay) error {
 	if p.Last == nil || p.Chain == nil {
 		return wrong("the last statement of its provider is missing")
@@ -160,12 +160,12 @@ func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, pro
 	return err
 }
 
-// signed checks that the provider has signed a statement, and reports whether it still stands.
+// signed checks that the provider signed a statement, and reports whether the statement is still valid.
 func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.Replay) (stands bool, err error) {
 	if provider.Keyring().Counts(a, logged) {
 		return true, nil
 	}
-	for _, o := range provider.Operations() { // a key that does not count
+	for _, o := range provider.Operations() { // look for a former key that is no longer valid
 		if r := o.Operation.Record; r != nil && a.Verify(r) == nil {
 			return false, nil
 		}
@@ -173,7 +173,7 @@ func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.R
 	return false, a.Verify(provider.InForce())
 }
 
-// place fills in where the data of the strand are, or why this is not shown.
+// place sets s.Endpoints, or else s.Withheld to the reason why they are not shown.
 func (s *Strand) place(provider *Subject) {
 	view := registry.ProviderView{
 		Known: provider.OrgStatus() != "", Reachable: true, Status: provider.Status(), OrgStatus: provider.OrgStatus(),

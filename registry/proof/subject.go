@@ -8,41 +8,42 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Subject is what was proved of one subject of the log. It is immutable and safe for concurrent use.
+// Subject is the verified state of one subject in the log, such as a record or the policy. It is immutable and safe for
+// concurrent use.
 type Subject struct {
 	Key     merkle.Key
-	Opening merkle.Opening // zero if no entry of the log is about the subject
+	Opening merkle.Opening // zero if the log has no entry for the subject
 
-	origin      string             // of the log
+	origin      string             // the log's origin
 	last        registry.Millis    // time of the last entry
-	history     *registry.Replay   // of a record
-	orgStatus   registry.OrgStatus // of an organisation, by its last leaf of that kind
-	orgStatuses uint64             // how many such leaves it has
+	history     *registry.Replay   // records only
+	orgStatus   registry.OrgStatus // organisations only: from the latest status leaf
+	orgStatuses uint64             // number of status leaves
 	statusAt    uint64             // see LastStatusAt
-	statuses    []Status           // of an organisation
-	lastLeaves  uint64             // how many leaves the last entry has
-	policies    policies           // of the policy
-	chains      []merkle.Hash      // after each replayed leaf but the last
+	statuses    []Status           // organisations only
+	lastLeaves  uint64             // number of leaves of the last entry
+	policies    policies           // the policy subject only
+	chains      []merkle.Hash      // hash chain after each replayed leaf but the last
 
-	country  registry.Country                    // whose log Opening is of; empty if the Subject was only remembered
+	country  registry.Country                    // whose log Opening belongs to; empty for a Subject from Remembered
 	left     map[registry.Country]merkle.Opening // see Left
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	older *Subject // the last one with a history, if this one has none
+	older *Subject // if this Subject has no history, the latest earlier one that has
 }
 
-// Status is a statement of the registry's operator about an organisation.
+// Status is a registry operator's accreditation decision about an organisation.
 type Status struct {
 	Status registry.OrgStatus
 	Reason string
 	Time   registry.Millis // registry time
-	After  uint64          // seq of the last operation before it
+	After  uint64          // seq of the preceding operation
 }
 
-// Remembered returns a Subject for a verifier that has kept only the opening of what it proved. origin is
-// that of the log that proved it, or empty if that log has ended. held is what the verifier still has in full
-// of the same subject in the same log; it can be older, or nil.
+// Remembered rebuilds a Subject for a client that stored only the verified opening. origin names the log that proved the opening,
+// and is empty if that log has ended. held is the client's last complete Subject for the same key and log; it can be older than
+// o, or nil.
 func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *Subject {
 	if held != nil && (held.Opening == o || held.Opening.Count > o.Count) {
 		return held
@@ -50,7 +51,8 @@ func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *S
 	return &Subject{Key: k, Opening: o, origin: origin, older: held.full()}
 }
 
-// From returns how many entries the asker already has: the parameter from of the next request. s can be nil.
+// From returns the number of leaves that the client has already replayed, which is the from parameter for its next request. s can
+// be nil.
 func (s *Subject) From() (n uint64) {
 	s = s.full()
 	if s == nil {
@@ -62,8 +64,8 @@ func (s *Subject) From() (n uint64) {
 	return n + s.Opening.Count
 }
 
-// BeforeLast is From without the last entry. A bundle from there on has at least one entry, and so it proves the policy in force.
-// Call History.SkipTo on it before you verify it. s can be nil.
+// BeforeLast is like From, but excludes the last entry. A bundle requested from there has at least one entry, and therefore
+// proves the current policy. Call History.SkipTo on that bundle before verifying it. s can be nil.
 func (s *Subject) BeforeLast() uint64 {
 	s = s.full()
 	if s == nil {
@@ -72,8 +74,8 @@ func (s *Subject) BeforeLast() uint64 {
 	return s.From() - s.lastLeaves
 }
 
-// Compact returns the subject of a passport with a history that takes less memory: see registry.Replay.Compact. Later bundles can
-// continue it, but must not name a version.
+// Compact returns a passport's Subject with a history that uses less memory: see registry.Replay.Compact. Later bundles can
+// extend the result, but must not set Version.
 func (s *Subject) Compact() *Subject {
 	if s.history == nil {
 		return s
@@ -88,7 +90,7 @@ func (s *Subject) Compact() *Subject {
 	return &c
 }
 
-// Size estimates how many bytes of memory the subject takes.
+// Size estimates the subject's memory use in bytes.
 func (s *Subject) Size() int {
 	const subjectBytes, policyBytes, statusBytes = 2 << 10, 4 << 10, 1 << 10
 	size := subjectBytes + len(s.policies)*policyBytes + len(s.statuses)*statusBytes
@@ -98,7 +100,7 @@ func (s *Subject) Size() int {
 	return size
 }
 
-// full returns s if it has a history. Otherwise it returns what was last proved with one, or nil.
+// full returns s if it has a history, or else the latest earlier Subject that has one, or nil.
 func (s *Subject) full() *Subject {
 	if s == nil || s.history != nil || s.policies != nil {
 		return s
@@ -106,8 +108,7 @@ func (s *Subject) full() *Subject {
 	return s.older
 }
 
-// Status returns the status of a record. It is empty if there never was such a record. For a subject that is
-// not a record, the result has no meaning.
+// Status returns a record's status, or "" if the record never existed. The result is meaningless for other kinds of subject.
 func (s *Subject) Status() registry.Status {
 	switch s.Opening.Status.Record() {
 	case merkle.Active:
@@ -122,8 +123,7 @@ func (s *Subject) Status() registry.Status {
 	return ""
 }
 
-// OrgStatus returns the status of an organisation. It is empty for a passport. For a subject that is not a
-// record, the result has no meaning.
+// OrgStatus returns an organisation's status, or "" for a passport. The result is meaningless for other kinds of subject.
 func (s *Subject) OrgStatus() registry.OrgStatus {
 	switch s.Opening.Status.Organisation() {
 	case merkle.OrgPending:
@@ -138,23 +138,24 @@ func (s *Subject) OrgStatus() registry.OrgStatus {
 	return ""
 }
 
-// History returns the history of a record. It must not be modified: use its Clone. It is nil for an erased or
-// absent record, and for one of which only the opening was proved.
+// History returns a record's history, which the caller must clone before modifying. It is nil if the record is erased or absent,
+// or if only its opening was verified.
 func (s *Subject) History() *registry.Replay { return s.history }
 
-// Extends reports whether the subject's entries are proved to begin with those of o. Without a history, that is so only for
-// the same entries, or none.
+// Extends reports whether the subject's entries provably begin with the entries that o commits to. Without a history, it is true
+// only if o is empty or equals the subject's opening.
 func (s *Subject) Extends(o merkle.Opening) bool {
 	return o.Count == 0 || o == s.Opening || slices.Contains(s.chains, o.Chain)
 }
 
-// LastStatusAt returns how many entries an organisation had after its last status. It is 0 without a status or a history.
+// LastStatusAt returns an organisation's leaf count just after its latest status was logged, or 0 if s has no status or no
+// history.
 func (s *Subject) LastStatusAt() uint64 { return s.statusAt }
 
 // Statuses returns the statuses of an organisation, oldest first. It is empty without a history.
 func (s *Subject) Statuses() []Status { return slices.Clone(s.statuses) }
 
-// Policy returns the policy in force, or nil if the subject is no policy.
+// Policy returns the current policy, or nil if s is not the policy subject.
 func (s *Subject) Policy() *registry.Policy {
 	if len(s.policies) == 0 {
 		return nil
@@ -162,7 +163,7 @@ func (s *Subject) Policy() *registry.Policy {
 	return s.policies[len(s.policies)-1].Policy
 }
 
-// add appends the leaf of an entry.
+// add extends the subject's opening with the leaf for e.
 func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	leaf, err := leafOf(t, s.Key, seq, e, salt)
 	if err != nil {
@@ -176,7 +177,7 @@ func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	return nil
 }
 
-// endsIn reports whether e is the last entry of the subject. chain is that of the entries before.
+// endsIn reports whether e is the subject's last entry. chain is the hash chain of the preceding entries.
 func (s *Subject) endsIn(t merkle.Type, e *Entry, chain Bytes32) bool {
 	before := merkle.Opening{Count: s.Opening.Count - 1, Chain: merkle.Hash(chain)}
 	leaf, err := leafOf(t, s.Key, before.Count, e, e.Salt)

@@ -16,7 +16,7 @@ func TestExampleFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 
-	// The bundle has the whole histories (from entry 0) of Alice and of her provider, so it can be verified alone.
+	// The bundle includes the full histories of Alice and her provider, so it can be verified on its own.
 	alice := s.bundle(s.alice, 0, s.strand)
 	alice.Providers[0] = *s.history(s.vault, 0)
 

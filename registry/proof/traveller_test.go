@@ -7,13 +7,13 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// traveller continues Alice's history through any number of countries, without any checks. After each step, the bundle proves
-// that whole history. It never returns to a country.
+// traveller moves Alice's passport through any number of countries, without validating the steps. After each step, q.b is the
+// bundle for the whole history. The passport never returns to a country.
 type traveller struct {
 	q    *verifyArgs
 	last *registry.Operation
 
-	// These are from the countries that the passport has left.
+	// Collected from the countries that the passport has left.
 	entries    []Entry
 	closings   []Closing
 	formerLogs string
@@ -24,7 +24,7 @@ func newTraveller(q *verifyArgs) *traveller {
 	return &traveller{q: q, last: operations[len(operations)-1].Operation}
 }
 
-// next returns the operation that follows the last one.
+// next drafts the operation that follows t.last.
 func (t *traveller) next(act registry.Act) registry.Content {
 	return registry.Content{Act: act, ID: t.q.alice, Prev: t.last.Name, Seq: t.last.Seq + 1, Iat: t.q.clock().Unix(),
 		Record: passport([]string{"safe", "new phone"})}
@@ -43,14 +43,14 @@ func (t *traveller) operate(c registry.Content, signer string) {
 	t.log(actTypes[c.Act], t.last.Message().Compact())
 }
 
-// transfer signs with the weaker key, so that undo can take the transfer back.
+// transfer signs a transfer with the weaker key, so that undo can revert it.
 func (t *traveller) transfer(to registry.Country) {
 	c := t.next(registry.Transfer)
 	c.To = to
 	t.operate(c, "new phone")
 }
 
-// undo recovers from the last operation.
+// undo reverts the last operation with a recover.
 func (t *traveller) undo() {
 	c := t.next(registry.Recover)
 	c.Undo = t.last.Name
@@ -63,14 +63,14 @@ func (t *traveller) close() {
 	t.q.b.Record.To = t.last.To
 }
 
-// arrive takes the present bundle as the closing, and continues in the country of the last transfer.
+// arrive logs the arrival in the last transfer's destination, with the current bundle as the closing.
 func (t *traveller) arrive() {
 	q := t.q
 	arrival := q.arrival()
 	arrival.From = q.country
 	t.entries = q.b.Record.Entries
 	t.closings = append(t.closings, q.closing())
-	if q.country != "fr" { // enter names that log itself
+	if q.country != "fr" { // enter already lists fr as a former log
 		t.formerLogs += FormerLogLine(logKey(q.origin))
 	}
 
@@ -87,7 +87,7 @@ func (t *traveller) moveThrough(countries ...registry.Country) {
 	}
 }
 
-// lengthenWindow logs a policy under which a transfer that was closed is within the recovery window again.
+// lengthenWindow logs a policy that doubles the recovery window, so that an already closed transfer falls within it again.
 func (q *verifyArgs) lengthenWindow(signer string) {
 	p := q.nextPolicy(signer)
 	p.RecoveryWindow *= 2

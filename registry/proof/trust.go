@@ -18,34 +18,34 @@ import (
 // MaxTrust is the maximum size of a trust file, in bytes.
 const MaxTrust = 64 << 10
 
-// Trust says whose signatures a client demands: one of the logs, and a quorum of witnesses. It is
-// immutable and safe for concurrent use. The zero Trust trusts nobody.
+// Trust is a parsed trust file. It specifies the signatures that a client requires: one from a listed log, and a quorum of
+// witnesses. It is immutable and safe for concurrent use. The zero Trust trusts nobody.
 type Trust struct {
-	logs      map[string]*origin // by name, which is the log's origin
-	origins   []string           // the names of logs, in the order of the file
+	logs      map[string]*origin // keyed by origin
+	origins   []string           // the keys of logs, in file order
 	witnesses []Witness
 	groups    map[string]group
 	quorum    string            // name of a witness or group; "none" if no cosignature is needed
-	sum       [sha256.Size]byte // of the file
+	sum       [sha256.Size]byte // see Sum
 	keysSum   [sha256.Size]byte // see KeysSum
 
-	firstQuorum string // in a result of WithWitnessesOf, the quorum of IsFirstQuorum; otherwise empty
+	firstQuorum string // the quorum that IsFirstQuorum tests; set only by WithWitnessesOf
 
-	successors map[successor]uint64 // the epoch from which on each has the log
-	ever       *Trust               // the logs and the former logs; nil if the file has no former log
+	successors map[successor]uint64 // the first timeline number of each successor
+	ever       *Trust               // current and former logs; nil if the file lists no former log
 	zone       *Zone                // nil without a root zone
 }
 
-// origin is a log. After a change of its key, the log has several keys.
+// origin holds the keys and URLs of one log. A log has several keys after a key rotation.
 type origin struct {
 	country registry.Country
-	keys    []string // note verifier keys, as the file and the registry's policy write them
+	keys    []string // note verifier keys, as written in the trust file and the policy
 	logs    []note.Verifier
 	urls    []string
-	known   note.Verifiers // logs, and the witnesses that count for them
+	known   note.Verifiers // the log's keys and those of its eligible witnesses
 }
 
-// group counts as a witness if at least need of its members do.
+// group is a set of witnesses or groups. It is satisfied once at least need members are.
 type group struct {
 	need    int
 	members []string
@@ -54,13 +54,12 @@ type group struct {
 // none is the quorum that needs no witness.
 const none = "none"
 
-// ParseTrust reads a trust file in the form of a C2SP tlog-policy. registry/FORMAT.md specifies it. The
-// error's kind is Invalid. If a line is wrong, the message names it.
+// ParseTrust parses a trust file, which is a C2SP tlog-policy as specified in registry/FORMAT.md. The error's kind is Invalid,
+// and its message identifies the offending line, if any.
 func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
 
-// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin,
-// any size and all key types of C2SP tlog-checkpoint, and needs no line with a quorum.
-// Verify refuses all bundles under a file without one.
+// ParseLogs is like ParseTrust, but for a witness, which may also cosign logs other than registries. It accepts any origin, any
+// file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without it Verify rejects every bundle.
 func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
@@ -94,7 +93,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	return &p.Trust, nil
 }
 
-// indexVerifiers gives each log the list of the keys whose signatures count for it.
+// indexVerifiers sets origin.known for each log: the log's own keys and those of its eligible witnesses.
 func (t *Trust) indexVerifiers() {
 	for name, o := range t.logs {
 		known := slices.Clone(o.logs)
@@ -105,8 +104,8 @@ func (t *Trust) indexVerifiers() {
 	}
 }
 
-// TrustOnly returns a trust file that demands the signature of one log, and no witness. key is the log's note
-// verifier key. The error's kind is Invalid.
+// TrustOnly returns a trust file that requires one log's signature and no witnesses. key is the log's note verifier key. The
+// error's kind is Invalid.
 func TrustOnly(key string) ([]byte, error) {
 	text := []byte("log " + key + "\nquorum " + none + "\n")
 	if strings.ContainsAny(key, " \t\n") {
@@ -126,7 +125,7 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	return note.NewEd25519VerifierKey(origin, public)
 }
 
-// CheckWitnessKey returns an error of kind Invalid if key cannot stand in a line "witness".
+// CheckWitnessKey returns an error of kind Invalid if key is not valid in a trust file's "witness" line.
 func CheckWitnessKey(key string) error {
 	return (&trustParser{keys: map[string]string{}}).witness("of this name", key, "")
 }
@@ -135,8 +134,8 @@ type trustParser struct {
 	Trust
 	anyLog bool
 	former *trustParser      // collects Trust.ever
-	used   map[string]bool   // names that are in a group
-	keys   map[string]string // public keys, and the registry that each signs for; "" for a witness
+	used   map[string]bool   // names that already belong to a group
+	keys   map[string]string // maps each public key to its registry, or to "" for a witness
 }
 
 func (p *trustParser) line(line string) error {
@@ -217,8 +216,8 @@ func (p *trustParser) log(key string, urls []string) error {
 	return nil
 }
 
-// logVerifier returns the verifier of a log's key (C2SP signed-note). Package note knows Ed25519 and ML-DSA-44. A log that
-// is no registry may also sign with timestamped Ed25519, as a witness does.
+// logVerifier returns the verifier for a log's key (C2SP signed-note). Package note supports Ed25519 and ML-DSA-44. Logs other
+// than registries may also use timestamped Ed25519, as witnesses do.
 func (p *trustParser) logVerifier(key string) (note.Verifier, error) {
 	const timestampedEd25519 = 0x04
 	_, rest, _ := strings.Cut(key, "+")
@@ -230,7 +229,7 @@ func (p *trustParser) logVerifier(key string) (note.Verifier, error) {
 	return note.NewVerifier(key)
 }
 
-// countryOf returns the country of a log's origin, <host>/<country> or <host>/<country>/<log epoch>.
+// countryOf returns the country in a log's origin, which is <host>/<country> or <host>/<country>/<timeline number>.
 func countryOf(origin string) (registry.Country, error) {
 	parts := strings.Split(origin, "/")
 	if len(parts) == 2 || len(parts) == 3 {
@@ -241,8 +240,7 @@ func countryOf(origin string) (registry.Country, error) {
 	return "", bad("log %.80q: expected an origin such as registry.example/fr, whose second part is the country", origin)
 }
 
-// operator returns whom a key belongs to: the host in its name. A cosignature counts only for the logs of
-// others.
+// operator returns the host in a key's name, which identifies who runs it. An operator cannot cosign its own log.
 func operator(name string) string {
 	host, _, _ := strings.Cut(name, "/")
 	return host
@@ -263,9 +261,9 @@ func (p *trustParser) witness(name, key, url string) error {
 	return nil
 }
 
-// first refuses a public key that has a line already, even under another name. Otherwise one witness could
-// count twice, or a log could be its own witness. Only a registry may keep its key over a restore:
-// log is its origin without the epoch, and empty for a witness. The caller has checked the form of key.
+// first rejects a public key that appeared on an earlier line, even under another name. Otherwise one witness could count twice,
+// or a log could be its own witness. As an exception, a registry may keep its key across a restore: log is its origin without the
+// timeline number, or "" for a witness. The caller has checked the syntax of key.
 func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")
@@ -275,7 +273,7 @@ func (p *trustParser) first(key, log string) error {
 			"or has a typing error", key, sum[:4])
 	}
 
-	public = public[1:] // without the type
+	public = public[1:] // drop the key type byte
 	again := p.logs[name] != nil && slices.Contains(p.logs[name].keys, key)
 	owner, known := p.keys[string(public)]
 	keptOverRestore := log != "" && log == owner && !again
@@ -327,7 +325,7 @@ func (p *trustParser) define(name string) error {
 	return nil
 }
 
-// has reports whether name counts as a witness if those in signed do.
+// has reports whether the witnesses in signed satisfy the named witness or group.
 func (t *Trust) has(name string, signed map[string]bool) bool {
 	g, ok := t.groups[name]
 	if !ok {

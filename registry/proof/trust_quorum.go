@@ -16,7 +16,7 @@ func (t *Trust) QuorumLines() string {
 	return lines.String()
 }
 
-// writeGroup writes the line of a group, after those of the groups in it. It writes nothing for a witness.
+// writeGroup writes a group's definition after those of its nested groups. It writes nothing if name is a witness.
 func (t *Trust) writeGroup(lines *strings.Builder, name string) {
 	g, isGroup := t.groups[name]
 	if !isGroup {

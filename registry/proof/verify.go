@@ -14,54 +14,52 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Answer is what a bundle proves, and nothing else. It is immutable and safe for concurrent use.
+// Answer holds only facts that a bundle has proved. It is immutable and safe for concurrent use.
 type Answer struct {
 	Checkpoint
-	Strands []Strand // of the record, as far as the registry shows them
+	Strands []Strand // the record's strands that the registry disclosed
 	Version *Version // set instead of Strands if the bundle names a version of the record
 
-	Zone registry.ZoneVersion // that the registry follows, if the bundle is about the zone's subject
+	Zone registry.ZoneVersion // the root zone version that the registry follows; only for that subject
 
 	subjects map[merkle.Key]*Subject
 }
 
-// Version is a record as one operation left it. Acceptances and endpoints of its strands are those of the
-// seal.
+// Version is a record as of one operation. The acceptances and endpoints of its strands are current as of the seal.
 type Version struct {
 	registry.Accepted
 	Strands []Strand
 }
 
-// Known returns what the asker has proved of a subject before, or nil. An Answer's method Subject is a Known.
+// Known looks up a Subject that the client verified earlier, or returns nil. The method Answer.Subject is a Known.
 type Known func(merkle.Key) *Subject
 
-// Subject returns what the bundle proves of a subject, or nil if it proves nothing of it.
+// Subject returns the verified subject with key k, or nil if the bundle does not cover it.
 func (a *Answer) Subject(k merkle.Key) *Subject { return a.subjects[k] }
 
 // Subjects yields all subjects that the bundle proves, in no particular order.
 func (a *Answer) Subjects() iter.Seq[*Subject] { return maps.Values(a.subjects) }
 
-// Record returns what the bundle proves of a record, or nil if it proves nothing of it. A record that never
-// was has an empty Status.
+// Record returns the verified record, or nil if the bundle does not cover it. A record that never existed has an empty Status.
 func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.RecordKey(string(id))] }
 
-// Verify checks everything in a bundle, and returns what it proves as of at most MaxAge before now. "What a reader
-// checks" in registry/FORMAT.md has the steps. The last one is the caller's: b.Record.ID must be the
-// identifier that was requested. known can be nil. Verify does no I/O and changes nothing.
+// Verify checks a whole bundle, and returns the facts that it proves as of at most MaxAge before now. It follows the steps of
+// "What a reader checks" in registry/FORMAT.md, except the last: the caller must check that b.Record.ID is the requested
+// identifier. known can be nil. Verify does no I/O and has no side effects.
 //
-// The error's kind is Unverifiable, and its message names the first thing that is wrong.
+// The error's kind is Unverifiable, and its message describes the first problem found.
 func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return VerifyAt(nil, b, trust, known, now)
 }
 
-// VerifyAt is Verify for an asker who has proved where a passport has moved. A log can then also say that a
-// passport of foreign birth was erased, or has moved on and was purged. Verify refuses that, since such a
-// bundle has no history to show that the passport ever lived there.
+// VerifyAt is like Verify, for a client that has already verified which country a passport moved to, as reported by home. It also
+// accepts that country's proof that the passport was erased, or moved on and was purged. Verify rejects such a bundle, because it
+// has no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
 }
 
-// Verifier verifies bundles under one seal, whose signatures it checks only once. It is safe for concurrent use.
+// Verifier verifies many bundles that share one seal, and checks the seal's signatures only once. It is safe for concurrent use.
 type Verifier struct {
 	sealed Sealed
 	trust  *Trust
@@ -69,18 +67,18 @@ type Verifier struct {
 	memory registry.Memory // may be nil
 }
 
-// NewVerifier returns the Verifier of a seal. It checks nothing yet.
+// NewVerifier returns a Verifier for the seal s. The seal is not verified until first use.
 func NewVerifier(s Sealed, trust *Trust) *Verifier {
 	return &Verifier{sealed: s, trust: trust, open: sync.OnceValues(func() (*opened, error) { return s.open(trust) })}
 }
 
-// Remembering returns a copy of the Verifier that does not repeat the checks of operations and acceptances that m knows.
+// Remembering returns a copy of the Verifier that uses m to avoid rechecking operations and acceptances.
 func (under Verifier) Remembering(m registry.Memory) *Verifier {
 	under.memory = m
 	return &under
 }
 
-// VerifyAt returns what the function VerifyAt does, also for a bundle under another seal.
+// VerifyAt behaves like the function VerifyAt. It also accepts a bundle with a different seal.
 func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now time.Time) (*Answer, error) {
 	if b.Sealed() != under.sealed {
 		return VerifyAt(home, b, under.trust, known, now)
@@ -101,7 +99,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 	v.home = home
 	v.memory = under.memory
 	switch err := v.all(b); {
-	case err != nil && unsigned != nil: // without ErrNoQuorum: absent witnesses do not excuse a false bundle
+	case err != nil && unsigned != nil: // drop ErrNoQuorum, because the bundle is invalid even with a quorum
 		return nil, fmt.Errorf("%v; and %w", unsigned, err)
 	case err != nil || unsigned != nil:
 		return nil, cmp.Or(err, unsigned)
@@ -109,7 +107,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 	return v.answer, nil
 }
 
-// verifier checks what is below a seal.
+// verifier checks the contents of one bundle against its verified seal.
 type verifier struct {
 	answer   *Answer
 	log      *origin
@@ -119,7 +117,7 @@ type verifier struct {
 	memory   registry.Memory // can be nil
 	before   Known           // can be nil
 	policies policies        // nil if the bundle does not prove them
-	closings []closed        // of the record that is being checked
+	closings []closed        // the current record's verified closings
 }
 
 func newVerifier(c *opened, seal Seal, trust *Trust, known Known) *verifier {
@@ -129,7 +127,7 @@ func newVerifier(c *opened, seal Seal, trust *Trust, known Known) *verifier {
 	}
 }
 
-// known returns what the asker has proved of a subject in this country, or nil.
+// known returns the subject as the client verified it earlier in this country's log, or nil.
 func (v *verifier) known(k merkle.Key) *Subject {
 	if v.before == nil {
 		return nil
@@ -168,8 +166,8 @@ func (v *verifier) all(b *Bundle) error {
 	return v.strands(b)
 }
 
-// setPolicyInForce gives the history of a record the registry's present policy, in place of the one that judged its last entry.
-// A longer recovery window also applies to earlier changes.
+// setPolicyInForce switches a record's history to the current policy from the one that applied to its last entry, because a
+// longer recovery window also covers earlier changes.
 func (v *verifier) setPolicyInForce(s *Subject) {
 	if s.history == nil || v.policies == nil {
 		return
@@ -179,7 +177,7 @@ func (v *verifier) setPolicyInForce(s *Subject) {
 		return
 	}
 
-	s = s.clone() // it may be the asker's
+	s = s.clone() // s may belong to the client
 	s.history.SetPolicy(present)
 	v.answer.subjects[s.Key] = s
 }
@@ -209,7 +207,7 @@ func missing(h *History, s *Subject) error {
 	return wrong("%s has %d entries in the map: the bundle has none of them, and the asker does not know all", h.name(), s.Opening.Count)
 }
 
-// lookUp checks what the map says of a subject, and adds it to the answer. what names the subject.
+// lookUp verifies a subject's map proof and adds the subject to the answer. what names the subject in errors.
 func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, error) {
 	opening, err := merkle.CheckSubject(proof, merkle.Hash(v.seal.Root), k)
 	if err != nil {
@@ -240,13 +238,13 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	return s, nil
 }
 
-// contradicts reports whether o has as many entries as s, but other ones.
+// contradicts reports whether o has the same leaf count as s, but different leaves.
 func (s *Subject) contradicts(o merkle.Opening) bool {
 	return o.Count == s.Opening.Count && o != s.Opening
 }
 
-// history replays the entries of h and compares them with the map. apply judges one entry and adds its leaves
-// to the subject. If there are no entries, the asker may know them.
+// history replays the entries of h and compares the result with the map. apply validates one entry and adds its leaves to the
+// subject. h may have no entries, for example if the client already knows them.
 func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry) error) (*Subject, error) {
 	proved, err := v.lookUp(h.name(), k, h.Map)
 	if err != nil {
@@ -298,7 +296,7 @@ func rewritten(what string, count uint64) error {
 	return wrong("%s: the first %d entries are not those that were proved before: the registry has rewritten them", what, count)
 }
 
-// compare compares what the entries come to with what the map says.
+// compare checks that the opening computed from the entries (got) equals the opening in the map (want).
 func compare(h *History, got, want merkle.Opening) error {
 	switch {
 	case got.Count < want.Count && h.More:

@@ -36,9 +36,9 @@ func TestVerify(t *testing.T) {
 		t.Errorf("provider unknown: light.Strands[0].Accepted = %v, want nil", light.Strands[0].Accepted)
 	}
 
-	// With the vault's history from the earlier answer, it is shown.
+	// Given the vault's history from the earlier answer, the endpoint is shown.
 	b := s.bundle(s.alice, 0, s.strand)
-	b.Policy.Entries = nil // the verifier has them from the bundle of the vault
+	b.Policy.Entries = nil // already known from the vault's bundle
 	a := s.verify(b, vault.Subject)
 	st := a.Strands[0]
 	switch {
@@ -67,7 +67,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// A bundle can have the histories of providers too. Then it needs nothing that the verifier remembers.
+// A bundle that includes its providers' histories can be verified without earlier results.
 func TestVerifySelfContainedBundle(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -104,7 +104,7 @@ func TestVerifyErased(t *testing.T) {
 		t.Errorf("got %+v, want an erased record without history", r)
 	}
 
-	// Nothing comes after an erasure, not even the same create.
+	// No entry may follow an erasure, not even the original create.
 	s.records[s.alice] = nil
 	k := merkle.RecordKey(string(s.alice))
 	again := s.subject(k).entries[0]
@@ -124,7 +124,7 @@ func TestVerifyErased(t *testing.T) {
 	wantUnverifiable(t, err, "was proved to be erased, which is final")
 }
 
-// Whoever knows the disclosure of a strand can ask for it by its key alone.
+// A client that knows a strand's disclosure can look the strand up by its map key alone.
 func TestVerifySubject(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -139,7 +139,7 @@ func TestVerifySubject(t *testing.T) {
 	}
 }
 
-// An acceptance stands while its key is listed in the provider's record.
+// An acceptance stays valid only while the provider's record lists the key that signed it.
 func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {
@@ -169,7 +169,7 @@ func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 	}
 }
 
-// A long history comes in pages. Each can have another seal.
+// A long history is split into pages, which may have different seals.
 func TestJoinCombinesPages(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -194,7 +194,7 @@ func TestJoinCombinesPages(t *testing.T) {
 		t.Errorf("the joined history ends with the endpoint %s, want https://two.example/", got)
 	}
 
-	// Join refuses a page that leaves a gap, or is about another record.
+	// Join rejects a page that leaves a gap, or belongs to another record.
 	_, err = Join(first, s.bundle(s.vault, 3))
 	wantUnverifiable(t, err, "the page begins after 3 entries: expected 2")
 	_, err = Join(first, s.bundle(s.alice, 2))
@@ -206,15 +206,15 @@ func TestJoinCombinesPages(t *testing.T) {
 	}
 }
 
-// An opening alone shows that a provider has changed. The verifier can still go on from the history that it
-// knows, and no longer accepts an older answer.
+// A provider's opening (its summary in the map) is enough to show that the provider has changed. The client can then resume from
+// the history that it knows, and rejects older bundles.
 func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)
 	vault := s.verify(old, nil)
 
-	// The suspension is the vault's fourth entry. Alice's bundle has only the vault's opening, its summary in the map.
+	// The suspension is the vault's fourth entry. Alice's bundle includes only the vault's opening, not its entries.
 	check(t, s.submitStatus(registry.StatusContent{
 		Sub:    s.vault,
 		Head:   s.vault.Create(),

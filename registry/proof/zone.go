@@ -10,25 +10,25 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Zone is what a root zone says beside the trust file of a country.
+// Zone holds the root zone's constraints on a country that a trust file does not express.
 type Zone struct {
-	Accreditation []jws.Multikey // the country's policy may name only these
+	Accreditation []jws.Multikey // the only keys that the country's policy may list
 
-	// Ever returns all logs that a country has or had, or nil. They prove that passports have left it.
+	// Ever returns a country's current and former logs, or nil. They are used to verify that a passport left the country.
 	Ever func(registry.Country) *Trust
 }
 
-// InZone returns a copy of t that also has what the zone says. z can be nil.
+// InZone returns a copy of t that also enforces the root zone's constraints. z can be nil.
 func (t *Trust) InZone(z *Zone) *Trust {
 	c := *t
 	c.zone = z
 	return &c
 }
 
-// Zone returns what InZone was given, or nil.
+// Zone returns the Zone that was passed to InZone, or nil.
 func (t *Trust) Zone() *Zone { return t.zone }
 
-// everOf returns the Trust for what a country has signed in the past.
+// everOf returns a Trust with a country's current and former logs, for verifying its past signatures.
 func (t *Trust) everOf(country registry.Country) *Trust {
 	if t.zone == nil {
 		return cmp.Or(t.ever, t)
@@ -36,13 +36,13 @@ func (t *Trust) everOf(country registry.Country) *Trust {
 	return cmp.Or(t.zone.Ever(country), new(Trust))
 }
 
-// HasKey reports whether a log of the file has this note verifier key.
+// HasKey reports whether the trust file lists this note verifier key for a log.
 func (t *Trust) HasKey(key string) bool {
 	name, _, _ := strings.Cut(key, "+")
 	return t.logs[name] != nil && slices.Contains(t.logs[name].keys, key)
 }
 
-// checkAdmitted refuses a policy in force with keys that the board has not admitted.
+// checkAdmitted rejects a current policy that lists keys which are not in the root zone.
 func (t *Trust) checkAdmitted(p *registry.Policy) error {
 	if t.zone == nil {
 		return nil
@@ -61,14 +61,14 @@ func (t *Trust) checkAdmitted(p *registry.Policy) error {
 	return nil
 }
 
-// These words begin lines of a trust file that other readers of C2SP tlog-policy take for comments.
+// DCANN's own trust file directives. Other C2SP tlog-policy parsers treat them as comments.
 const (
 	successorWord = "#dcann-successor"
 	formerLogWord = "#dcann-former-log"
 )
 
-// FormerLogLine returns the line of a trust file for a log that can prove only one thing: that a passport has left its
-// country. key is the log's note verifier key.
+// FormerLogLine returns the trust file line for a former log, which is trusted only to prove that a passport left its country.
+// key is the log's note verifier key.
 func FormerLogLine(key string) string { return formerLogWord + " " + key + "\n" }
 
 func (p *trustParser) formerLog(words []string) error {
@@ -89,7 +89,7 @@ func (p *trustParser) formerLog(words []string) error {
 	return p.former.log(words[0], nil)
 }
 
-// completeFormerLogs sets Trust.ever. A passport may also have left one of the file's current logs.
+// completeFormerLogs sets Trust.ever to the former logs plus the current ones, since a passport may have left either.
 func (p *trustParser) completeFormerLogs() error {
 	if p.former == nil {
 		return nil
@@ -107,8 +107,8 @@ func (p *trustParser) completeFormerLogs() error {
 	return nil
 }
 
-// SuccessorLine returns the line of a trust file which says that a log was given to another operator. key is
-// an accreditation key of that operator. It may sign one policy without being in the policy before.
+// SuccessorLine returns the trust file line that assigns a log to a new operator. key is that operator's accreditation key, which
+// may sign one policy without being listed in the previous policy.
 func SuccessorLine(origin string, key jws.Multikey) string {
 	return fmt.Sprintf("%s %s %s\n", successorWord, origin, key)
 }
@@ -120,18 +120,17 @@ type successor struct {
 
 func (p *trustParser) successor(words []string) error {
 	if len(words) == 2 {
-		country, epoch := SplitOrigin(words[0])
-		if _, err := jws.ParseMultikey(words[1]); err == nil && epoch > 0 {
-			p.successors[successor{country, jws.Multikey(words[1])}] = epoch
+		country, timelineNumber := SplitOrigin(words[0])
+		if _, err := jws.ParseMultikey(words[1]); err == nil && timelineNumber > 0 {
+			p.successors[successor{country, jws.Multikey(words[1])}] = timelineNumber
 			return nil
 		}
 	}
 	return bad("malformed line, expected: %s <host>/<country>/<timeline> <Multikey>", successorWord)
 }
 
-// Succeeds reports whether the operator with this accreditation key was given the log of a country, at this
-// epoch or before.
-func (t *Trust) Succeeds(country registry.Country, key jws.Multikey, epoch uint64) bool {
+// Succeeds reports whether the operator with this accreditation key took over a country's log at or before timelineNumber.
+func (t *Trust) Succeeds(country registry.Country, key jws.Multikey, timelineNumber uint64) bool {
 	from := t.everOf(country).successors[successor{country, key}]
-	return from > 0 && from <= epoch
+	return from > 0 && from <= timelineNumber
 }

@@ -10,23 +10,26 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Outstanding says in words what is lost, and must still be signed. It is zero if the record is as good as it was.
+// NeededRepairs describes, in user-facing text, what each party must sign again after a restore lost changes to a record. It is
+// zero if nothing was lost, or everything has been repaired.
 type Outstanding struct {
 	Owner    string
-	Operator string // of the registry
+	Operator string // the registry's operator
 }
 
-// None reports whether nothing is needed.
+// IsEmpty reports whether no repair is needed.
 func (n Outstanding) None() bool { return n == Outstanding{} }
 
 func (n Outstanding) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
 
-// LacksHistory reports whether a record has a history that its proof leaves out, so that Check cannot tell who has signed.
+// LacksHistory reports whether an active or deactivated record was proved without its history, which Check needs to identify
+// signers.
 func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }
 
-// Check compares m with the same record in a later log of the same country. LacksHistory must be false for the record.
+// Check compares m with the same record in a later timeline of the same country, and returns what must still be signed again.
+// LacksHistory(record) must be false.
 func (m Mark) Check(record *proof.Subject) Outstanding {
 	was := m.Status.Record()
 	switch {
@@ -52,7 +55,8 @@ func (m Mark) Check(record *proof.Subject) Outstanding {
 	return n
 }
 
-// checkErased accepts an erasure that can have followed the marked entries. Who has signed it is erased too.
+// checkErased accepts an erasure if it could have followed the marked entries. Its signer cannot be checked, because the entries
+// are gone.
 func (m Mark) checkErased(record *proof.Subject) Outstanding {
 	const deactivateAndErase = 2
 	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
@@ -62,7 +66,7 @@ func (m Mark) checkErased(record *proof.Subject) Outstanding {
 	return Outstanding{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
 }
 
-// checkCount is the rule for a reader who knows only the number of entries and the status.
+// checkCount is the fallback when no history is available. It compares only the entry count and the status.
 func (m Mark) checkCount(record *proof.Subject) (n Outstanding) {
 	switch {
 	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:
@@ -71,7 +75,7 @@ func (m Mark) checkCount(record *proof.Subject) (n Outstanding) {
 		n.Owner = m.fewer(record)
 	}
 
-	// The backup had fewer than m.Count entries, so a status at or after that place is new.
+	// The backup had fewer than m.Count entries, so a status at or after that position was signed since the restore.
 	was := m.Status.Organisation()
 	suspensionEnded := was == merkle.OrgSuspended && record.OrgStatus() != registry.OrgSuspended
 	accredited := was == merkle.OrgPending && record.OrgStatus() == registry.OrgActive
@@ -88,7 +92,7 @@ func (m Mark) fewer(record *proof.Subject) string {
 
 // checkOperations returns what the owner must do, or "".
 func (m Mark) checkOperations(record *proof.Subject) string {
-	var base *registry.Record // of the last operation that stands; that is the base of a recover too
+	var base *registry.Record // the record of the last operation not undone, which is also the base of a recover
 	confirm := false
 	for _, o := range record.History().Operations() {
 		op := o.Operation
@@ -102,7 +106,7 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 			continue
 		}
 
-		// The time is the signed one, because an operator could log an earlier one of the lost operations again.
+		// Compare signed times, not log times, because an operator could log an older lost operation again.
 		isNew := op.Iat > m.operation.Iat
 		if isNew && m.byOwner(op, base) {
 			return ""
@@ -124,7 +128,8 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
 }
 
-// byOwner reports whether the strongest key has signed op, or another key of the marked record with all keys as they were.
+// byOwner reports whether op was signed by the mark's strongest key, or by a rotation key of a record whose keys all match the
+// mark.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true
@@ -141,7 +146,7 @@ func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	return false
 }
 
-// lostEnd returns the marked act if it ended the record in this country, and otherwise "".
+// lostEnd returns the marked operation's act if it was a deactivation or a transfer, and otherwise "".
 func (m Mark) lostEnd() registry.Act {
 	switch {
 	case m.Status.Record() == merkle.Deactivated:
@@ -152,8 +157,8 @@ func (m Mark) lostEnd() registry.Act {
 	return ""
 }
 
-// checkStatus returns what the registry's operator must do, or "". A lower epoch would give the buyer of an organisation the
-// grants that its sale has ended.
+// checkStatus returns what the registry's operator must do, or "". The organisation's epoch must not fall, or its buyer would
+// regain the grants that the sale ended.
 func (m Mark) checkStatus(history *registry.Replay) string {
 	now := statusOf(history)
 	if now == m.status || now.Iat > m.status.Iat && now.Epoch >= m.status.Epoch {

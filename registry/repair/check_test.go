@@ -16,7 +16,7 @@ import (
 
 func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.Seed(name)) }
 
-// withKeys returns the provider's record with other rotation keys, the strongest first.
+// withKeys returns a copy of the provider's record with the named rotation keys, strongest first.
 func withKeys(r *rogue.Registry, names ...string) *registry.Record {
 	record := r.Head(r.Vault).Record.Clone()
 	record.Rotation = nil
@@ -26,7 +26,7 @@ func withKeys(r *rogue.Registry, names ...string) *registry.Record {
 	return record
 }
 
-// play logs changes of the provider, each as "SIGNER ACTION".
+// play applies a comma-separated list of changes to the provider's record. Each has the form "SIGNER ACTION".
 func play(t *testing.T, r *rogue.Registry, changes string) {
 	for change := range strings.SplitSeq(changes, ", ") {
 		r.Skew += 2 * time.Second
@@ -67,7 +67,7 @@ func TestCheckAfterRestore(t *testing.T) {
 
 	for _, test := range []struct {
 		lost, after string
-		want        string // in what is still needed
+		want        string // substring of the needed repairs; empty for none
 	}{
 		{after: "phone updates"},
 		{lost: "laptop removes phone", want: "sign the change again"},

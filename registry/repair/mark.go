@@ -1,7 +1,7 @@
-// Package repair decides whether a restore of a registry has lost a change of a record, and whether the right party has signed
-// it again. Resolvers, gates and the command-line wallet share this rule.
+// Package repair decides whether restoring a registry from a backup has lost a change to a record, and whether the right party
+// has signed the change again. Resolvers, gates and the command-line wallet share this rule.
 //
-// A reader stores a Mark of each record that it has proved. At a proof from a later log, it calls Mark.Check.
+// A client stores a Mark for each record that it has verified. When it gets a proof from a later timeline, it calls Mark.Check.
 package repair
 
 import (
@@ -18,32 +18,33 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Mark summarises a proved record. It has hashes only, and no key or identifier.
+// Mark summarises a verified record, so that a client can detect changes lost in a restore. It stores hashes, not keys or
+// identifiers.
 type Mark struct {
 	merkle.Opening
-	Epoch uint64 // restore epoch of the log that proved it
+	Epoch uint64 // timeline of the log that proved the record
 
-	operation operationMark // zero if the reader has not seen the history
+	operation operationMark // zero if the client has not seen the history
 	status    statusMark    // zero if there was no status
 }
 
-// operationMark is about the last operation.
+// operationMark summarises a record's latest operation.
 type operationMark struct {
 	Name      digest
-	Keys      digest // of the rotation and the listed keys in force
-	Strongest digest // of the key that has the last word
-	Iat       int64  // the latest of all operations, since the signers' clocks may differ
-	Leaving   bool   // it is a transfer
+	Keys      digest // hash of the current rotation keys and listed keys
+	Strongest digest // hash of the owner's strongest rotation key
+	Iat       int64  // the latest iat of all operations, since signers' clocks may differ
+	Leaving   bool   // the operation is a transfer
 }
 
-// statusMark is about the last status of an organisation.
+// statusMark summarises an organisation's latest status.
 type statusMark struct {
 	Content digest
 	Iat     int64
-	Epoch   uint64 // the organisation's, which a sale raises
+	Epoch   uint64 // the organisation's epoch, which a sale raises
 }
 
-// digest is half of a SHA-256 hash. That is enough here, because a forger needs a second preimage.
+// digest is a SHA-256 hash truncated to 128 bits. That is enough, because a forger would need a second preimage.
 type digest [16]byte
 
 func digestOf[T ~string | ~[]byte](text T) digest {
@@ -59,7 +60,7 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 		return m
 	}
 
-	// While an operation can be undone, the record in force may be a thief's. The owner is then the key that can undo it.
+	// While an operation can be undone, the current record may be a thief's, so the key that can undo it is treated as the owner.
 	lineage := history.Lineage()
 	strongest := history.InForce().Rotation[0]
 	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(c.Time), history.Window()); ok {
@@ -72,7 +73,8 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 	return m
 }
 
-// keysOf leaves out the ids and the order of the listed keys, which give nobody a right.
+// keysOf hashes a record's rotation keys and listed keys. It ignores the IDs and order of the listed keys, which confer no
+// rights.
 func keysOf(r *registry.Record) digest {
 	listed := make([]string, len(r.Keys))
 	for i, k := range r.Keys {
@@ -93,26 +95,27 @@ func statusOf(history *registry.Replay) statusMark {
 	return statusMark{Content: digestOf(fmt.Append(nil, a.Status, a.Seq)), Iat: a.Iat, Epoch: a.Epoch}
 }
 
-// Abroad returns the mark by which to check the record in any log of a country that it has moved to since. It keeps only the last
-// operation, because each country counts its own entries. ok is false if m has no operation.
+// ForDestination converts m into a mark for checking the record in any country that it has since moved to. It keeps only the
+// latest operation, because each country counts its own entries. ok is false if m has no operation.
 func (m Mark) Abroad() (_ Mark, ok bool) {
 	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false
 	return abroad, m.operation != operationMark{}
 }
 
-// arrival is the opening in a mark from abroad: one entry, without a hash.
+// arrival is the placeholder opening that ForDestination uses: one entry, without a hash.
 var arrival = merkle.Opening{Count: 1}
 
-// IsFromAbroad reports whether m is a result of Abroad. Its Epoch then says nothing.
+// IsForDestination reports whether m came from ForDestination, in which case its TimelineNumber is meaningless.
 func (m Mark) IsFromAbroad() bool { return m.Opening == arrival }
 
-// LeftBefore reports whether m ends with a move, and the history that was marked abroad has come at least as far.
+// MoveSupersededBy reports whether m ends with a transfer, and the mark from the other country covers that transfer or a later
+// operation.
 func (m Mark) LeftBefore(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }
 
-// Before reports whether m is from an earlier log than other, or from earlier in the same log.
+// Before reports whether m is from an earlier timeline than other, or from an earlier point in the same timeline.
 func (m Mark) Before(other Mark) bool {
 	if m.Epoch != other.Epoch {
 		return m.Epoch < other.Epoch
@@ -122,12 +125,12 @@ func (m Mark) Before(other Mark) bool {
 
 const format = 1
 
-// ErrDamaged is the error of Parse for bytes that no release has written.
+// ErrDamaged is returned by Parse for corrupt input.
 var ErrDamaged = errors.New("the stored summary of a record is damaged")
 
-// Bytes returns the stored form, in which all numbers are big-endian:
+// Bytes encodes m for storage. All numbers are big-endian:
 //
-//	format (1 byte) ‖ opening (41) ‖ epoch (8) ‖ operationMark (57) ‖ statusMark (32, if there is one) ‖ CRC-32 (4)
+//	format (1 byte) ‖ opening (41) ‖ timeline number (8) ‖ operationMark (57) ‖ statusMark (32, if there is one) ‖ CRC-32 (4)
 func (m Mark) Bytes() []byte {
 	parts := m.parts()
 	if m.status == (statusMark{}) {
@@ -136,12 +139,12 @@ func (m Mark) Bytes() []byte {
 
 	raw := []byte{format}
 	for _, part := range parts {
-		raw, _ = binary.Append(raw, binary.BigEndian, part) // each part has a fixed size
+		raw, _ = binary.Append(raw, binary.BigEndian, part) // cannot fail: each part has a fixed size
 	}
 	return binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw))
 }
 
-// Parse reads what Bytes has written.
+// Parse decodes the output of Mark.Bytes.
 func Parse(raw []byte) (m Mark, _ error) {
 	end := len(raw) - crc32.Size
 	if end < 1 || binary.BigEndian.Uint32(raw[end:]) != crc32.ChecksumIEEE(raw[:end]) {

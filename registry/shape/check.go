@@ -16,22 +16,22 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
-// MaxLine is the most bytes in a line, without its end.
+// MaxLine is the maximum length of a line in bytes, excluding the line ending.
 const MaxLine = 64 << 10
 
 var errTooLong = fmt.Errorf("the line is longer than %d bytes: expected one record on each line", MaxLine)
 
-// schema is a compiled JSON Schema, with the parts of it that messages use.
+// schema is a compiled JSON Schema, along with the fields that error messages and Members use.
 type schema struct {
 	Title       string             `json:"title"`
-	Description string             `json:"description"` // of a member: what is expected
+	Description string             `json:"description"` // for a member: the expected form of its value
 	Properties  map[string]*schema `json:"properties"`
 	Required    []string           `json:"required"`
 	Examples    []json.RawMessage  `json:"examples"`
 	validator   *jsonschema.Schema
 }
 
-// compiled returns the schemas by the names of their shapes. They are embedded, so an error is a fault of the build.
+// compiled returns the schemas, keyed by shape name. It panics on error, because the schemas are embedded at build time.
 var compiled = sync.OnceValue(func() map[string]schema {
 	byName := map[string]schema{}
 	compiler := jsonschema.NewCompiler()
@@ -48,14 +48,14 @@ var compiled = sync.OnceValue(func() map[string]schema {
 	return byName
 })
 
-// Check returns nil if line is a valid record. Otherwise the error names a member and what is expected of it. It
-// quotes nothing of the record.
+// Check returns nil if line is a valid record. Otherwise the error names the invalid member and its expected form, and never
+// quotes the record's content.
 func (s Shape) Check(line []byte) error {
 	_, err := s.Month(line)
 	return err
 }
 
-// Month checks a record as Check does, and returns its month, such as "2026-03". That is empty unless s is Dated.
+// Month validates a record as Check does, and returns its month, such as "2026-03". The month is empty unless s.Dated is set.
 func (s Shape) Month(line []byte) (string, error) {
 	record, err := decode(line)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s Shape) validate(record map[string]any) (month string, _ error) {
 	}
 	err := c.validator.Validate(record)
 	if invalid, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
-		err = errors.New(slices.Min(c.reasons(invalid))) // the library's order is random
+		err = errors.New(slices.Min(c.reasons(invalid))) // pick deterministically: the library's order is random
 	}
 	if date, ok := record[s.date].(string); ok && s.Dated && err == nil {
 		month = date[:len("2026-03")]
@@ -79,7 +79,7 @@ func (s Shape) validate(record map[string]any) (month string, _ error) {
 	return month, err
 }
 
-// reasons returns a sentence for each fault below e.
+// reasons returns a message for each violation in the error tree e.
 func (c *schema) reasons(e *jsonschema.ValidationError) (all []string) {
 	switch k := e.ErrorKind.(type) {
 	case *kind.Schema, *kind.Group:
@@ -96,7 +96,7 @@ func (c *schema) reasons(e *jsonschema.ValidationError) (all []string) {
 	return []string{strings.Join(e.InstanceLocation, ".") + ": expected " + c.Description}
 }
 
-// decode reads a line as JavaScript does, so that both agree on each record.
+// decode parses a line as JavaScript does, so that the Go and JavaScript clients agree on each record.
 func decode(line []byte) (map[string]any, error) {
 	line = bytes.TrimSuffix(line, []byte("\n"))
 	line = bytes.TrimSuffix(line, []byte("\r"))
@@ -116,7 +116,7 @@ func decode(line []byte) (map[string]any, error) {
 	}
 
 	for member, value := range record {
-		if n, ok := value.(json.Number); ok { // the validator would compute 1e999999 exactly
+		if n, ok := value.(json.Number); ok { // use float64: the validator would expand 1e999999 exactly
 			f, _ := n.Float64()
 			record[member] = max(-math.MaxFloat64, min(f, math.MaxFloat64))
 		}

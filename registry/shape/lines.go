@@ -9,16 +9,17 @@ import (
 	"iter"
 )
 
-// Line is a line of a file of records.
+// Line is one line of an NDJSON file of records.
 type Line struct {
-	Number int    // from 1
-	Record []byte // without the line's end; nil if the line is bad
-	Bad    error  // why the line is no valid record
+	Number int    // starting at 1
+	Record []byte // without the line ending; nil if the line is invalid
+	Bad    error  // why the line is not a valid record
 }
 
-// Lines reads a file of records in UTF-8, with bounded memory. It skips a byte order mark, blank lines and a
-// signature. Unless month is empty, a record of another month is bad. So is a second record of a shape that is not
-// Dated. A bad line stops nothing: the only error is one of r, and it ends the sequence.
+// Lines iterates over a UTF-8 file of records, in bounded memory. It skips a byte order mark, blank lines and signature lines. If
+// month is set, a record from another month is invalid. Unless s.Dated is set, every record after the first is invalid. Invalid
+// lines are reported in Line.Bad, and iteration continues. Only a read error from r is yielded as an error, and it ends the
+// sequence.
 func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))
@@ -55,7 +56,7 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	}
 }
 
-// judge returns the zero Line for a blank line and for a signature.
+// judge validates one line. It returns the zero Line for a blank line or a signature.
 func (s Shape) judge(text []byte, month string) Line {
 	trimmed := bytes.Trim(text, " \t\r\n")
 	if len(trimmed) == 0 {

@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// Member describes a member of a record.
+// Member describes one JSON field of a record.
 type Member struct {
-	Name     string // one in an object has that object's name and a dot before it
+	Name     string // "parent.name" for a nested member
 	Required bool
 	Meaning  string
-	Form     string // such as: a date such as "2026-03-14"
+	Form     string // the expected form, e.g. `a date such as "2026-03-14"`
 }
 
-// Members returns the members of a record, in the order of its schema. An object is followed by its own members.
+// Members returns a record's members in schema order. The members of a nested object follow that object.
 func (s Shape) Members() []Member {
 	c := compiled()[s.Name]
 	return c.members("", s.Schema())

@@ -1,8 +1,8 @@
-// Package shape says what the records in a vault look like (apps/FORMAT.md, "Shapes").
+// Package shape defines the formats of the records in a vault (apps/FORMAT.md, "Shapes").
 //
-// A shape is a JSON Schema for one record, and the class of the strands that hold such records. A file has one record
-// on each line, and a name such as purchase/2026-03.amazon.ndjson. Writers call Shape.Check, and readers Shape.Lines.
-// A gate knows no shape: it goes by the names of files alone, with grant.Permission.Shows.
+// A shape is a JSON Schema for one record, together with the data class of the strands that hold such records. A file has one
+// record per line, and a name such as purchase/2026-03.amazon.ndjson. Writers call Shape.Check, and readers call Shape.Lines.
+// Gates do not interpret shapes: they filter by file name alone, with grant.Permission.Shows.
 package shape
 
 import (
@@ -14,13 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Shape is a kind of record. Get one from All or Find. Its methods are safe for concurrent use.
+// Shape is a record type, such as "purchase". Get one from All or Find. Its methods are safe for concurrent use.
 type Shape struct {
 	Name  string
-	Class string // the DPV class of a strand with such records
-	Dated bool   // records belong to months; otherwise there is one record, in NAME/current.ndjson
+	Class string // the DPV class of the strands that hold such records
+	Dated bool   // records are filed by month; otherwise there is one record, in NAME/current.ndjson
 
-	date string // the member that gives the month
+	date string // the member that determines a record's month
 }
 
 const pd = "https://w3id.org/dpv/pd#"
@@ -38,7 +38,7 @@ var all = []Shape{
 //go:embed schemas/*.json
 var schemas embed.FS
 
-// All returns the shapes of this release.
+// All returns every shape that this release defines.
 func All() []Shape { return slices.Clone(all) }
 
 // Find returns the shape with this name.
@@ -55,27 +55,27 @@ func (s Shape) Schema() []byte {
 	return schema
 }
 
-// Example returns a valid record, as one line without its end.
+// Example returns a valid record as a single line, without a line ending.
 func (s Shape) Example() []byte {
 	var line bytes.Buffer
 	if c, ok := compiled()[s.Name]; ok {
-		_ = json.Compact(&line, c.Examples[0]) // it was parsed already
+		_ = json.Compact(&line, c.Examples[0]) // cannot fail: compiled has parsed it
 	}
 	return line.Bytes()
 }
 
-// Title says in a few words what one record is.
+// Title returns a short description of the record type.
 func (s Shape) Title() string { return compiled()[s.Name].Title }
 
-// Name is the name of a file of records, in parts. A current file has no Month and no Source.
+// Name is the parsed name of a file of records. Month and Source are empty for SHAPE/current.ndjson.
 type Name struct {
 	Shape  string
 	Month  string // such as "2026-03"
-	Source string // such as "amazon"; that of an appended file begins with "added-"
+	Source string // such as "amazon"; begins with "added-" for an appended file
 }
 
-// ParseName returns the parts of a file's name in its strand. It reports false unless the name is SHAPE/MONTH.SOURCE.ndjson
-// for a dated shape, or SHAPE/current.ndjson for another one.
+// ParseName parses a file name relative to its strand. It reports false unless the name is SHAPE/MONTH.SOURCE.ndjson for a dated
+// shape, or SHAPE/current.ndjson for an undated one.
 func ParseName(file string) (Name, bool) {
 	name, month, source, _ := grant.SplitFileName(file)
 	if s, ok := Find(name); !ok || s.Dated != (month != "") {
@@ -84,7 +84,7 @@ func ParseName(file string) (Name, bool) {
 	return Name{name, month, source}, true
 }
 
-// String returns the file's name in its strand.
+// String returns the file name relative to its strand.
 func (n Name) String() string {
 	if n.Month == "" {
 		return n.Shape + "/current.ndjson"

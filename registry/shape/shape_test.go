@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// shapeVectors are also run by the JavaScript client and by ajv. Package grant runs their permissions.
+// shapeVectors is the format of testdata/vectors.json. The JavaScript client and ajv run the same vectors, and package grant runs
+// the cases for grant.Permission.
 type shapeVectors struct {
 	Records []struct {
 		Shape, Month, Reason string
@@ -61,7 +62,7 @@ func countLines(name, month string, r io.Reader) (records int, bad []shape.Line,
 func TestShapeVectors(t *testing.T) {
 	v := readShapeVectors(t)
 
-	// A single record gives either its month, or the reason why it is invalid.
+	// Each single record yields either its month or the reason why it is invalid.
 	for _, r := range v.Records {
 		s, _ := shape.Find(r.Shape)
 		month, err := s.Month(r.Record)
@@ -78,7 +79,7 @@ func TestShapeVectors(t *testing.T) {
 		}
 	}
 
-	// A file name splits into its parts, and the vectors' permission either shows or hides it.
+	// Each file name parses into the expected parts, and is shown or hidden by v.Permission as expected.
 	for _, n := range v.Names {
 		parts, ok := shape.ParseName(n.Name)
 		if parts != n.Parts || ok && parts.String() != n.Name || v.Permission.Shows(n.Name) != n.Shown {
@@ -120,9 +121,9 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	}
 }
 
-// Lines reports an overlong or undecodable line and goes on. A read error ends it.
+// Lines reports an overlong or undecodable line and continues, but stops at a read error.
 func TestLongLinesAndBrokenReads(t *testing.T) {
-	// padded returns a valid record of n bytes, and a line end.
+	// padded returns a valid record of n bytes, followed by a line ending.
 	padded := func(n int) string {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`
 		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"

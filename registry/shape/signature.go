@@ -15,27 +15,27 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TypSignature is the type in the header of a signature under records (apps/FORMAT.md, "Signed records").
+// TypSignature is the JWS typ header of a company's signature over records (apps/FORMAT.md, "Signed records").
 const TypSignature = "dcann-records+jwt"
 
-// The reasons why a signature does not count, beside grant.EpochChanged and those of a missing proof.
+// Reasons for rejecting a signature, in addition to grant.EpochChanged and the reasons for a missing proof.
 const (
-	FalseSignature grant.Reason = "false-signature" // it is for something else, or no key that counts has made it
-	SignerInactive grant.Reason = "signer-inactive" // it is genuine, and its company is not accredited now
+	FalseSignature grant.Reason = "false-signature" // made for other content, or not with a valid key
+	SignerInactive grant.Reason = "signer-inactive" // genuine, but the company is not currently accredited
 )
 
-// Signed is the payload of a signature.
+// Signed is the JWS payload of a signature over records.
 type Signed struct {
 	V     int             `json:"v"`
 	Iss   registry.ID     `json:"iss"`   // the company
-	Epoch uint64          `json:"epoch"` // of the company
+	Epoch uint64          `json:"epoch"` // the company's epoch
 	Sub   registry.ID     `json:"sub"`   // the passport
 	Shape string          `json:"shape"`
-	S256  registry.Digest `json:"s256"` // of all bytes before the line of the signature
+	S256  registry.Digest `json:"s256"` // SHA-256 of all bytes before the signature line
 	Iat   int64           `json:"iat"`
 }
 
-// Sign returns a file with these lines and their signature. It sets V, Iss and S256. lines must end in a line feed.
+// Sign returns lines followed by their signature line. It sets V, Iss and S256. lines must end in a line feed.
 func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
 	if !bytes.HasSuffix(lines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
@@ -56,7 +56,7 @@ func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
 	return fmt.Appendf(slices.Clip(lines), "{\"dcann_signature\":%q}\n", m.Compact()), nil
 }
 
-// Signature is a signature that fits its file. It may still be forged: see Verify.
+// Signature is a parsed signature whose payload matches its file. It may be forged until Verify has accepted it.
 type Signature struct {
 	Signed
 	keyID   string
@@ -65,9 +65,9 @@ type Signature struct {
 
 var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$`)
 
-// CutSignature returns the lines of a file without the signature, and the signature, which is nil if there is none.
-// passport is whose vault has the file. If the signature is malformed, or was made for other lines, another passport
-// or another shape, CutSignature returns the lines and an error with the reason FalseSignature.
+// CutSignature splits a file into its record lines and its signature, which is nil if the file is unsigned. passport identifies
+// the holder whose vault stores the file. If the signature is malformed, or was made for other lines, another passport or another
+// shape, CutSignature returns the lines and an error with the reason FalseSignature.
 func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
 	trimmed := bytes.TrimRight(file, " \t\r\n")
 	start := bytes.LastIndexByte(trimmed, '\n') + 1
@@ -117,8 +117,9 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	return s, nil
 }
 
-// Verify checks that the company Iss vouches for the records now. signer is its proved record. The error is
-// signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. After the last two, the signature is genuine.
+// Verify checks that the company Iss signed the records, and is still accredited in the same epoch. signer is the company's
+// verified record. The error is signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. The last two imply that
+// the signature is genuine.
 func (s *Signature) Verify(signer grant.Party) error {
 	switch {
 	case signer.Unproved != nil:
@@ -135,7 +136,8 @@ func (s *Signature) Verify(signer grant.Party) error {
 	return nil
 }
 
-// signedBy takes no stolen key, because its thief can choose iat.
+// signedBy reports whether a key that was valid at Iat made the signature. It ignores stolen keys, because a thief can backdate
+// iat.
 func (s *Signature) signedBy(ring registry.Keyring) bool {
 	return slices.ContainsFunc(ring.At(time.Unix(s.Iat, 0)), func(k registry.KeySpan) bool {
 		if k.ID != s.keyID || k.Stolen {

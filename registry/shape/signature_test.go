@@ -19,7 +19,7 @@ import (
 const signedLines = `{"id":"1","orderDate":"2026-11-18","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 	`"priceCurrency":"EUR"}` + "\n"
 
-// signedExample returns the example of apps/FORMAT.md, with its company and its passport.
+// signedExample returns the signed example file from apps/FORMAT.md, the company that signed it, and the holder's passport.
 func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry.ID) {
 	id := func(name string) registry.ID { return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name)))) }
 	shop = grant.Signer{ID: id("shop"), KeyID: "sign-1", Key: testkit.SeededKey(bytes.Repeat([]byte{9}, 32))}

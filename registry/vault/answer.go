@@ -15,22 +15,21 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file decides whether an answer is the gate's, or that of a proxy in front of it (apps/FORMAT.md, "Whose answer it
-// is").
+// This file decides whether a response came from the gate or from a proxy in front of it (apps/FORMAT.md, "Whose answer it is").
 
-// HeaderGate is on every answer of a gate with FeatureMark. It is no defence against a hostile proxy.
+// HeaderGate is sent with every response by a gate that has FeatureMark. It does not protect against a hostile proxy.
 const HeaderGate = "Dcann-Gate"
 
-// ErrNoGate is in the error of Discover, beside Unreachable, if a server that is not a gate answers 404. The provider may
-// run no gate, or its proxy may have lost the route.
+// ErrNoGate is wrapped by Discover's error, along with Unreachable, if a server other than a gate responds with 404. The provider
+// may run no gate, or its proxy may have lost the route.
 var ErrNoGate = errors.New("the provider does not seem to run a gate (the server in front of its vault)")
 
 type noGateError struct{ error }
 
 func (e noGateError) Unwrap() []error { return []error{e.error, ErrNoGate} }
 
-// discoveryError adds the likely cause to err, the error for another server's answer to the request for a gate's metadata.
-// A plain web server answers that request with 404, a demand to log in, a redirect or a page. A status from 500 on is an outage.
+// discoveryError adds a hint to err when a server other than a gate responded to the metadata request. A plain web server
+// responds with 404, a login challenge, a redirect or a page. A 5xx status indicates an outage, and gets no hint.
 func discoveryError(err error, status int) error {
 	e, ok := errors.AsType[*grant.Error](err)
 	if !ok || e.Reason != Unreachable || status >= http.StatusInternalServerError {
@@ -46,15 +45,15 @@ func discoveryError(err error, status int) error {
 
 const maxProblem = 64 << 10 // bytes
 
-// Refused reports whether err is a final refusal, so that the request has had no effect. After any other error, the gate
+// Refused reports whether err is a definitive rejection, meaning that the request had no effect. After any other error, the gate
 // may or may not have acted.
 func Refused(err error) bool {
 	reason := grant.ReasonOf(err)
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
-// unanswered gives err the cause "outcome-unknown" if r is a write that was sent, and the gate's answer to it has not come.
-// A gate's own failure without a cause is no better: it may have stored the write first.
+// unanswered sets err's cause to "outcome-unknown" if the write r was sent and no response came from the gate. It does the same
+// for a server error without a cause, because the gate may have stored the write before failing.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
 	e, ok := errors.AsType[*grant.Error](err)
@@ -68,14 +67,15 @@ func unanswered(r *http.Request, err error) error {
 	return err
 }
 
-// CheckAnswer returns nil if the answer to r is the gate's own, whatever its status. Otherwise it closes the body, and the
-// reason is Unreachable, or RateLimited or TooLarge for those limits of a proxy. The methods of Session call it themselves.
+// CheckAnswer returns nil if the response to r came from the gate itself, whatever its status. Otherwise it closes the body and
+// returns an error with the reason Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit. Session's methods
+// already call it.
 func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	own := marked(answer.Header)
 	switch {
 	case own:
 	case answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusNotModified:
-		// Even after FeatureMark, the header may be missing: a proxy can strip it from some responses.
+		// HeaderGate may be missing even if the gate has FeatureMark, because a proxy can strip it from some responses.
 		own = (!g.strict || hasUsualHeaders(answer.Header)) && g.hasForm(r, answer)
 	default:
 		_, own = problemOf(r, answer)
@@ -88,15 +88,15 @@ func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	return foreign("the vault at "+g.Issuer, answer)
 }
 
-// Refusal returns the error in an answer whose status is not 2xx. It closes the body. If the answer is not a gate's, the
-// reason is as for CheckAnswer.
+// Refusal converts a non-2xx response into an error, and closes the body. If the response did not come from a gate, the reason is
+// the same as from CheckAnswer.
 func Refusal(answer *http.Response) error {
 	defer answer.Body.Close()
 	return refusalIn(answer.Request, answer)
 }
 
-// MayHaveStored reports whether r is a write that may have been stored, although its answer is a refusal. The body can be read again.
-// A transport that repeats such a write sets the header Dcann-Cause of its last answer to "outcome-unknown".
+// MayHaveStored reports whether r is a write that may have been stored despite the error response. The body remains readable. A
+// transport that retries such a write sets the Dcann-Cause header of its final response to "outcome-unknown".
 func MayHaveStored(r *http.Request, answer *http.Response) bool {
 	return cause.Of(unanswered(r, refusalIn(r, answer))) == cause.OutcomeUnknown
 }
@@ -113,7 +113,7 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 	return refusal
 }
 
-// foreign returns the error for an answer that is not the gate's.
+// foreign returns the error for a response that did not come from the gate.
 func foreign(vault string, answer *http.Response) error {
 	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
 		answer.StatusCode, http.StatusText(answer.StatusCode))
@@ -130,7 +130,8 @@ func foreign(vault string, answer *http.Response) error {
 
 func marked(h http.Header) bool { return len(h[HeaderGate]) > 0 }
 
-// hasUsualHeaders looks for two standard headers of every answer of a gate. They pass a proxy that strips HeaderGate.
+// hasUsualHeaders looks for two standard headers that a gate sends with every response. They survive proxies that strip
+// HeaderGate.
 func hasUsualHeaders(h http.Header) bool {
 	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
 }
@@ -146,9 +147,9 @@ func hasMember(h http.Header, name, want string) bool {
 	return false
 }
 
-// problemOf returns the problem in a refusal, and whether a gate has sent it. The body can be read again. r may be nil.
+// problemOf parses the Problem in an error response, and reports whether a gate sent it. The body remains readable. r may be nil.
 func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxProblem)) // a part does not decode
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxProblem)) // a truncated body fails to decode below
 	answer.Body = struct {
 		io.Reader
 		io.Closer
@@ -161,7 +162,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		return Problem{}, marked(answer.Header)
 	}
 
-	// A company deletes data on these words, and an API gateway may use them for its own credentials.
+	// Require the gate's headers for "revoked" and "expired": they make a company delete data, and an API gateway may use the
+	// same words for its own credentials.
 	if isEnding(p.Reason) {
 		return p, hasGateHeaders(answer.Header)
 	}
@@ -174,7 +176,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 
 func isEnding(r grant.Reason) bool { return r == grant.Revoked || r == grant.Expired }
 
-// hasForm reports whether a success without the mark has the status and headers that a gate gives to r. decode checks JSON.
+// hasForm reports whether a successful response without HeaderGate has the status and headers that a gate would send for r. JSON
+// bodies are checked later, by decode.
 func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	issuer, err := url.Parse(g.Issuer)
 	if err != nil {
@@ -203,7 +206,7 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	return mediaType != "text/html" && status != http.StatusNoContent && answer.ContentLength != 0
 }
 
-// decode reads a JSON answer into v. It closes the body.
+// decode decodes a JSON response into v, and closes the body.
 func (g *Gate) decode(answer *http.Response, v any) error {
 	defer answer.Body.Close()
 	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
@@ -216,7 +219,8 @@ func (g *Gate) decode(answer *http.Response, v any) error {
 	return nil
 }
 
-// complete reports whether a decoded answer has a member that every gate sends. A proxy's JSON is no empty list.
+// complete reports whether a decoded response has a field that every gate sends, so that a proxy's JSON is not mistaken for an
+// empty list.
 func complete(v any) bool {
 	switch v := v.(type) {
 	case *Metadata:
@@ -239,8 +243,8 @@ func complete(v any) bool {
 	return false
 }
 
-// confirm closes the empty answer to a write. If a proxy strips the gate's headers, the status proves nothing, so
-// readBack must find that the write holds.
+// confirm closes the empty response to a write. Without the gate's headers, which a proxy may strip, the status proves nothing,
+// so confirm calls readBack to check that the write took effect.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

@@ -7,39 +7,39 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The routes of a gate, relative to its issuer: the provider's first endpoint.
+// A gate's routes, relative to its issuer URL, which is the provider's first endpoint.
 const (
-	PathReserved = "dcann/" // no place lies below it
+	PathReserved = "dcann/" // no folder's path begins with this prefix
 	PathToken    = "dcann/token"
-	PathPlaces   = "dcann/places/" // + the id of a strand
+	PathPlaces   = "dcann/places/" // + a strand ID
 	PathHolder   = "dcann/holder"
-	PathGrants   = "dcann/grants" // + "/" + a grant's name
+	PathGrants   = "dcann/grants" // + "/" + a grant ID
 	PathReceipts = "dcann/receipts"
 	PathNews     = "dcann/news"
-	PathDeleted  = "dcann/deleted" // + "/" + the id of a Deleted
+	PathDeleted  = "dcann/deleted" // + "/" + a Deleted.ID
 
 	PathInvitation = "dcann/invitation"
 )
 
-// WellKnown is where the metadata of RFC 8414 are: between the issuer's host and its path.
+// WellKnown is the path of the RFC 8414 metadata. It is inserted between the issuer's host and its path.
 const WellKnown = "/.well-known/oauth-authorization-server"
 
 // AssertionType is the client_assertion_type of RFC 7523.
 const AssertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
 
-// Scope says what a token allows.
+// Scope is the OAuth scope of an access token.
 type Scope string
 
-// The scopes that are not a grant's.
+// The scopes that are not tied to a grant.
 const (
-	ScopeHolder  Scope = "holder"  // a passport's places, data, grants and receipts; for an auth key
-	ScopeGrantee Scope = "grantee" // an organisation's receipts and news, and giving a grant up; for a sign key
+	ScopeHolder  Scope = "holder"  // a passport's folders, data, grants and receipts; needs an auth key
+	ScopeGrantee Scope = "grantee" // a company's receipts and grant feed, and giving up a grant; needs a signing key
 )
 
-// ScopePrefix begins the scope of a grant. Its name follows.
+// ScopePrefix is the prefix of a grant's scope. The grant ID follows it.
 const ScopePrefix = "grant:"
 
-// ScopeOf returns the scope that allows what a grant says.
+// ScopeOf returns the scope for accessing data under the given grant.
 func ScopeOf(name grant.Name) Scope { return Scope(ScopePrefix + name) }
 
 // Metadata is a gate's description of itself (RFC 8414).
@@ -55,36 +55,36 @@ type Metadata struct {
 	Provider      registry.ID `json:"dcann_provider"`
 	Features      []Feature   `json:"dcann_features,omitempty"`
 
-	// What the vault offers a new customer. It is the provider's own word.
-	Space       int64  `json:"dcann_space,omitzero"` // bytes for a passport; 0 if the gate does not limit them
-	Price       string `json:"dcann_price,omitzero"` // "free", or such as "2.50 EUR/month" or "20 EUR/year"
+	// The vault's offer to new customers, as claimed by the provider.
+	Space       int64  `json:"dcann_space,omitzero"` // storage quota per passport, in bytes; 0 if unlimited
+	Price       string `json:"dcann_price,omitzero"` // "free", or a price such as "2.50 EUR/month" or "20 EUR/year"
 	Terms       string `json:"op_tos_uri,omitzero"`
-	Invitations bool   `json:"dcann_invitations"` // a new customer needs one
+	Invitations bool   `json:"dcann_invitations"` // new customers need an invitation
 
-	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that it takes
+	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that the gate accepts
 }
 
-// Feature is something that a gate can do. Every gate has FeatureMoves, FeatureShapes and FeatureSubscribe.
+// Feature is a capability that a gate lists in its metadata. Every gate has FeatureMoves, FeatureShapes and FeatureSubscribe.
 type Feature string
 
-// The features of a gate.
+// The features that a gate can list.
 const (
-	FeatureDigests Feature = "digests" // it knows each file's SHA-256, and refuses an upload that announces another
-	FeatureTimes   Feature = "times"   // it keeps the time that the holder gives a file
-	FeatureDeleted Feature = "deleted" // it can bring back deleted and overwritten files
-	FeatureMoves   Feature = "moves"   // it keeps the state of a move
-	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
-	FeatureShapes  Feature = "shapes"  // it takes and enforces grants with shapes and since
-	FeatureMark    Feature = "mark"    // each of its answers has HeaderGate
-	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet names: see Session.DeleteMoved
+	FeatureDigests Feature = "digests" // stores each file's SHA-256, and rejects uploads that do not match their digest
+	FeatureTimes   Feature = "times"   // keeps the modification time that the holder sets
+	FeatureDeleted Feature = "deleted" // can restore deleted and overwritten files
+	FeatureMoves   Feature = "moves"   // stores the state of a move
+	FeatureJournal Feature = "journal" // detects a rollback of its store, and reports it in Holder.Lost
+	FeatureShapes  Feature = "shapes"  // accepts and enforces grants with "shapes" and "since"
+	FeatureMark    Feature = "mark"    // sends HeaderGate with every response
+	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet lists: see Session.DeleteMoved
 
-	FeatureNews      Feature = "news"      // it answers PathNews
-	FeatureRewind    Feature = "rewind"    // on request, its news feed goes back only to the span that a restore has lost
-	FeatureNotices   Feature = "notices"   // it posts notices to companies
-	FeatureSubscribe Feature = "subscribe" // it takes grants with that action, and counts their changes
+	FeatureNews      Feature = "news"      // serves the grant feed at PathNews
+	FeatureRewind    Feature = "rewind"    // after a restore, can rewind the grant feed to just before the loss
+	FeatureNotices   Feature = "notices"   // posts notices to companies
+	FeatureSubscribe Feature = "subscribe" // accepts grants with the subscribe action, and counts their changes
 )
 
-// Token is the answer of the token endpoint. Grant and Details belong to the scope of a grant.
+// Token is the token endpoint's response. Grant and Details are set only for a grant's scope.
 type Token struct {
 	AccessToken string   `json:"access_token"`
 	TokenType   string   `json:"token_type"`
@@ -99,145 +99,146 @@ type Detail struct {
 	Actions   []grant.Action `json:"actions"`
 	Locations []string       `json:"locations"` // URLs of strands; each ends in "/"
 
-	// Classes has the classes of the strand at each location, under a grant with shapes or with several classes.
-	// They tell which strand is for which shape or class.
+	// Classes maps each location to its strand's data classes, so that a client can tell which strand serves which shape or
+	// class. It is set for a grant with shapes or with several classes.
 	Classes map[string][]string `json:"dcann_classes,omitempty"`
 }
 
-// PlaceRequest is the body of a PUT of a place. Without a disclosure it asks for the place.
+// PlaceRequest is the body of a PUT to PathPlaces. Without a Disclosure, it requests a folder.
 type PlaceRequest struct {
 	Invitation string `json:"invitation,omitzero"`
 	Disclosure string `json:"disclosure,omitzero"`
 
-	// The other members are the steps of a move.
-	From    End    `json:"from,omitzero"`    // the place is to get the files of this one
-	Room    Room   `json:"room,omitzero"`    // with From
-	Path    string `json:"path,omitzero"`    // of the place, with To, Cancel and Arrived
-	To      End    `json:"to,omitzero"`      // the place's files go there
-	Freeze  bool   `json:"freeze,omitzero"`  // with To: the place takes no more writes
-	Cancel  bool   `json:"cancel,omitzero"`  // the place forgets To, and takes writes again
-	Arrived bool   `json:"arrived,omitzero"` // the move from the place's From is finished
+	// The remaining fields drive the steps of a move.
+	From    End    `json:"from,omitzero"`    // the source folder, whose files this folder will receive
+	Room    Room   `json:"room,omitzero"`    // the space needed; sent with From
+	Path    string `json:"path,omitzero"`    // the folder's path; sent with To, Cancel and Arrived
+	To      End    `json:"to,omitzero"`      // the destination of this folder's files
+	Freeze  bool   `json:"freeze,omitzero"`  // with To: make the folder read-only
+	Cancel  bool   `json:"cancel,omitzero"`  // clear To, and accept writes again
+	Arrived bool   `json:"arrived,omitzero"` // the move from the folder's From is finished
 }
 
-// CopiedFiles lists files of a place. A wallet posts it to ask the gate to delete the files that a move has copied. The response
-// has the same type, and lists the files that the gate has deleted.
+// CopiedFiles lists files in a folder. A wallet posts it to ask the gate to delete the files that a move has copied. The response
+// has the same type, and lists the files that the gate deleted.
 type CopiedFiles struct {
-	Path  string   `json:"path"` // of the place
+	Path  string   `json:"path"` // the folder's path
 	Names []string `json:"names"`
 }
 
-// MaxCopied is the most names in CopiedFiles. A slow upstream must delete them within one request of the wallet.
+// MaxCopied is the maximum number of names in CopiedFiles. It is small so that a slow upstream can delete them within one
+// request.
 const MaxCopied = 20
 
-// Copied is the query parameter "copied" of the DELETE of a place that ends a move.
+// Copied is the "copied" query parameter of the DELETE that removes the old folder at the end of a move.
 type Copied string
 
-// How much a move has copied.
+// The values of Copied, which say whether a move copied every file.
 const (
-	CopiedAll  Copied = "all"  // a gate with FeatureByName refuses with Precondition if the place still lists a file
+	CopiedAll  Copied = "all"  // a gate with FeatureByName fails with Precondition if the folder still lists a file
 	CopiedSome Copied = "some" // the holder has agreed to leave the other files behind
 )
 
-// End is the place at the other end of a move.
+// End identifies the folder at the other end of a move.
 type End struct {
 	Provider registry.ID `json:"provider"`
 	Path     string      `json:"path"`
 }
 
-// Room is the size of what a move brings.
+// Room is the space that a move needs at the destination.
 type Room struct {
 	Files   int64 `json:"files"`
 	Bytes   int64 `json:"bytes"`
-	Largest int64 `json:"largest"` // bytes of the largest file
+	Largest int64 `json:"largest"` // size of the largest file, in bytes
 }
 
-// The states of a place.
+// The values of Place.State.
 const (
 	Waiting = "waiting"
-	Ready   = "ready"   // the passport's proved record has one of its disclosures
-	Unknown = "unknown" // the passport cannot be proved now
+	Ready   = "ready"   // the passport's verified record lists one of the folder's disclosures
+	Unknown = "unknown" // the passport cannot be verified at the moment
 )
 
-// Place is where a gate keeps one strand.
+// Place is a folder, in which a gate stores the files of one strand.
 type Place struct {
 	ID         string `json:"id"`
 	Path       string `json:"path"`
 	State      string `json:"state"`
-	Disclosure string `json:"disclosure,omitzero"` // in Holder: the one in the record, or else the newest
+	Disclosure string `json:"disclosure,omitzero"` // in Holder only: the disclosure in the record, or else the newest
 
-	// The state of a move. From stays after the move, so that each device finds the old vault.
+	// The state of a move. From remains set afterwards, so that every device can find the old vault.
 	From    End  `json:"from,omitzero"`
-	Arrived bool `json:"arrived,omitzero"` // the move from there is finished
+	Arrived bool `json:"arrived,omitzero"` // the move from From is finished
 	To      End  `json:"to,omitzero"`
-	Frozen  bool `json:"frozen,omitzero"` // it takes no writes
-	Used    bool `json:"used,omitzero"`   // it may have more than copies of From: it was ready, mapped, or filled otherwise
+	Frozen  bool `json:"frozen,omitzero"` // the folder is read-only
+	Used    bool `json:"used,omitzero"`   // it was once ready, mapped or otherwise filled, so it may hold more than copies from From
 }
 
 // Live is the status of a grant that has not ended and is not paused.
 const Live = "live"
 
-// Held is a grant at a gate. Nothing but Receipt proves Status.
+// Held is a grant that a gate stores, with its status. Only Receipt proves that status.
 type Held struct {
 	Name      grant.Name  `json:"name"`
 	Grant     string      `json:"grant"`
-	Status    string      `json:"status"`             // Live, or the reason revoked, replaced, expired or paused
-	Provider  registry.ID `json:"provider,omitzero"`  // replaced
-	Successor grant.Name  `json:"successor,omitzero"` // replaced
-	Receipt   string      `json:"receipt,omitzero"`   // revoked, replaced: the receipt of that
+	Status    string      `json:"status"`             // Live, or one of the reasons revoked, replaced, expired and paused
+	Provider  registry.ID `json:"provider,omitzero"`  // if replaced: the successor's provider
+	Successor grant.Name  `json:"successor,omitzero"` // if replaced
+	Receipt   string      `json:"receipt,omitzero"`   // if revoked or replaced: the receipt for that event
 }
 
-// Holder is all that a gate keeps for a passport. Next is the value of after= for more grants.
+// Holder lists the folders and grants that a gate stores for a passport. Next is the after= cursor for the next page of grants.
 type Holder struct {
 	Places []Place `json:"places"`
 	Grants []Held  `json:"grants"`
 	Next   string  `json:"next,omitzero"`
-	Lost   []Span  `json:"lost,omitempty"` // what was written in these spans may be lost
+	Lost   []Span  `json:"lost,omitempty"` // writes made during these periods may have been lost
 }
 
-// Span is a span of time.
+// Span is a time interval.
 type Span struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
 
-// Receipted is the answer to a deposit, a revocation and an append.
+// Receipted is the response to depositing a grant, revoking a grant or appending a file.
 type Receipted struct {
-	Name    string `json:"name,omitzero"` // of the grant, or of the appended file
+	Name    string `json:"name,omitzero"` // the grant ID, or the appended file's name
 	Receipt string `json:"receipt"`
 }
 
-// ReceiptLine is a line of the list of receipts. Cursor is the value of after= for the lines that follow.
+// ReceiptLine is one line of the receipt list. Cursor is the after= value that fetches the following lines.
 type ReceiptLine struct {
 	Cursor  string `json:"cursor"`
 	Receipt string `json:"receipt"`
 }
 
-// Item is a file, or a folder if its name ends in "/".
+// Item is a file in a listing, or a subfolder if its name ends in "/".
 type Item struct {
 	Name     string    `json:"name"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified,omitzero"`
 	SHA256   string    `json:"sha256,omitzero"`  // hexadecimal; empty if the gate does not know it
-	Damaged  bool      `json:"damaged,omitzero"` // the content is missing, or does not have that digest
-	Stored   time.Time `json:"stored,omitzero"`  // when the gate got this version; no client can set it
+	Damaged  bool      `json:"damaged,omitzero"` // the content is missing, or does not match SHA256
+	Stored   time.Time `json:"stored,omitzero"`  // when the gate received this version; clients cannot set it
 }
 
-// Listing is a page of a folder, in the order of names. Next is the value of after= for the next page.
+// Listing is one page of a folder's contents, sorted by name. Next is the after= cursor for the next page.
 type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts what a vault behind the gate has under names that the gate cannot pass on. It is 1 for a folder
-	// that such a vault lists in its parent, but does not serve.
+	// Omitted counts the upstream's entries whose names the gate cannot serve. It is 1 for a subfolder that the upstream lists in
+	// its parent but does not serve.
 	Omitted int `json:"omitted,omitzero"`
 }
 
-// Deleted is something that was deleted or overwritten, and can be brought back.
+// Deleted is a deleted or overwritten file, or a deleted folder, that can still be restored.
 type Deleted struct {
 	ID      string    `json:"id"`
-	Place   string    `json:"place"`         // its id
-	Path    string    `json:"path"`          // of the place
-	Name    string    `json:"name,omitzero"` // of a file; empty for the whole place
+	Place   string    `json:"place"`         // the folder's ID
+	Path    string    `json:"path"`          // the folder's path
+	Name    string    `json:"name,omitzero"` // the file's name; empty for a whole folder
 	Size    int64     `json:"size"`
 	SHA256  string    `json:"sha256,omitzero"` // as in Item
 	Stored  time.Time `json:"stored,omitzero"` // as in Item
@@ -245,7 +246,7 @@ type Deleted struct {
 	Until   time.Time `json:"until"`
 }
 
-// DeletedList is a page of what can be brought back, oldest first. Next is as in Listing.
+// DeletedList is one page of restorable items, oldest first. Next is the after= cursor for the next page.
 type DeletedList struct {
 	Items []Deleted `json:"items"`
 	Next  string    `json:"next,omitzero"`

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The headers of a file beside those of any web server.
+// File headers that a gate supports in addition to those of any web server.
 const (
 	HeaderDigest   = "Repr-Digest"    // RFC 9530, with sha-256
-	HeaderModified = "Dcann-Modified" // RFC 3339: the time that the holder gives a file
-	HeaderSpelling = "Dcann-Spelling" // "any": a write also means the file whose name differs only in Unicode normalisation
+	HeaderModified = "Dcann-Modified" // RFC 3339: the modification time that the holder sets
+	HeaderSpelling = "Dcann-Spelling" // "any": a write also matches a name that differs only in Unicode normalisation
 )
 
 // FormatDigest returns the value of HeaderDigest for a SHA-256.
@@ -25,8 +25,8 @@ func FormatDigest(sum []byte) string {
 	return "sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"
 }
 
-// ParseDigest returns the SHA-256 in HeaderDigest, or nil if there is none. It ignores other algorithms. The reason
-// of an error is Invalid.
+// ParseDigest returns the SHA-256 in HeaderDigest, or nil if there is none. It ignores other algorithms. The error's reason is
+// Invalid.
 func ParseDigest(h http.Header) (sum []byte, err error) {
 	for member := range strings.SplitSeq(strings.Join(h.Values(HeaderDigest), ","), ",") {
 		member, _, _ = strings.Cut(member, ";")
@@ -42,8 +42,9 @@ func ParseDigest(h http.Header) (sum []byte, err error) {
 	return sum, nil
 }
 
-// CheckBody makes the body of the answer to a GET fail with Damaged, in place of its last bytes, unless it has the
-// digest in HeaderDigest. It leaves a partial answer, and one without a digest, as it is. name is for the message.
+// CheckBody wraps the body of a GET response so that it is checked against HeaderDigest. On a mismatch, the last read fails with
+// Damaged instead of returning the final bytes. Partial responses and those without a digest are not checked. name appears in the
+// error.
 func CheckBody(answer *http.Response, name string) {
 	want, err := ParseDigest(answer.Header)
 	whole := answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == ""
@@ -52,7 +53,7 @@ func CheckBody(answer *http.Response, name string) {
 	}
 }
 
-// lockedHash hashes a request's body, which a transport may still read after the answer has come.
+// lockedHash hashes a request body. It needs a lock because a transport may still read the body after the response has arrived.
 type lockedHash struct {
 	mu   sync.Mutex
 	hash hash.Hash
@@ -74,7 +75,7 @@ type checkedBody struct {
 	io.ReadCloser
 	name string
 	want []byte
-	left int64 // negative if unknown
+	left int64 // bytes still expected; negative if unknown
 	hash hash.Hash
 }
 

@@ -1,9 +1,10 @@
-// Package vault is the HTTP contract of a vault's gate, and a client of it.
+// Package vault defines the HTTP API of a vault's gate, and implements a client for it.
 //
-// [Discover] checks that a gate is the provider's. [Gate.As] returns a [Session] of a holder or of a company,
-// which gets tokens as it needs them. Companies usually want package resolver/company, which builds on this.
-// The server is package apps/gate.
+// [Discover] checks that a gate belongs to its provider. [Gate.As] returns a [Session] for a holder or a company, which fetches
+// tokens as needed. Most companies should use package resolver/company, which builds on this one. The server is package
+// apps/gate. The API calls a strand's folder a [Place], and the grant feed [News].
 //
-// A gate's refusal is a *grant.Error, and errors.Is finds its grant.Reason. So is a failure to reach the gate:
-// its reason is Unreachable. That includes an answer of a proxy, whatever its status: see [Gate.CheckAnswer].
+// An error response from a gate becomes a *grant.Error, whose grant.Reason can be tested with errors.Is. A failure to reach the
+// gate is a *grant.Error with the reason Unreachable. That includes a response from a proxy, whatever its status: see
+// [Gate.CheckAnswer].
 package vault

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// download opens the file at a route. Its body resumes as ResumeFor says, and is checked against the file's digest.
-// name is for messages.
+// download opens the file at route. The body resumes for up to ResumeFor, and is checked against the file's digest. name appears
+// in errors.
 func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
 	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *Session) download(ctx context.Context, route, name string) (*http.Respo
 	return answer, nil
 }
 
-// resumable reports whether a later response can be told to have the same content as this one.
+// resumable reports whether the response has a validator that can show that a later response has the same content.
 func resumable(answer *http.Response) bool {
 	h := answer.Header
 	if answer.StatusCode != http.StatusOK || h.Get("Content-Encoding") != "" {
@@ -60,7 +60,7 @@ func resumable(answer *http.Response) bool {
 
 func hasStrongETag(h http.Header) bool { return strings.HasPrefix(h.Get("Etag"), `"`) }
 
-// sameVersion compares the header of a resumable response with that of a later one.
+// sameVersion reports whether a later response is for the same file version as the first, resumable one.
 func sameVersion(first, later http.Header) bool {
 	if digest, _ := ParseDigest(first); digest != nil {
 		other, _ := ParseDigest(later)
@@ -75,17 +75,17 @@ type resumingBody struct {
 	get     func(http.Header) (*http.Response, error)
 	done    <-chan struct{} // closed when the caller has given up
 	cancel  context.CancelFunc
-	timeout time.Duration // Session.ResumeFor
+	timeout time.Duration // from Session.ResumeFor
 	name    string
-	first   http.Header // of the first response
+	first   http.Header // the first response's header
 
-	size    int64     // of the file; negative while unknown
+	size    int64     // the file's size; negative while unknown
 	offset  int64     // how many bytes Read has returned
-	broken  error     // why part has ended early
-	brokeAt time.Time // the first failure since the last byte arrived
-	final   error     // what every further Read returns
+	broken  error     // the error with which part ended early
+	brokeAt time.Time // time of the first failure since the last byte arrived
+	final   error     // the sticky error that every further Read returns
 
-	mu   sync.Mutex    // during a move, a transport reads while another goroutine may call Close
+	mu   sync.Mutex    // guards part: during a move, a transport reads while another goroutine may call Close
 	part io.ReadCloser // the body of the latest response; only Read replaces it
 }
 
@@ -118,7 +118,7 @@ func (b *resumingBody) Read(p []byte) (int, error) {
 	return 0, b.final
 }
 
-// resume replaces the broken response. An error ends the download.
+// resume replaces the broken body with one for the rest of the file. An error ends the download.
 func (b *resumingBody) resume() error {
 	b.part.Close()
 	for b.backOff() {
@@ -135,7 +135,8 @@ func (b *resumingBody) resume() error {
 	return b.broken
 }
 
-// backOff waits before the next attempt, and reports whether to make it. The first one after any progress comes at once.
+// backOff waits before the next attempt, and reports false if the download should give up. The first retry after any progress is
+// immediate.
 func (b *resumingBody) backOff() bool {
 	if b.brokeAt.IsZero() {
 		b.brokeAt = time.Now()
@@ -156,10 +157,10 @@ func (b *resumingBody) backOff() bool {
 	}
 }
 
-// requestRest sets part to a body that begins at offset, unless the vault no longer has this version.
+// requestRest sets b.part to a body that begins at b.offset, or reports that the file has changed.
 func (b *resumingBody) requestRest() (changed bool, _ error) {
 	from := b.offset
-	if b.size < 0 { // all bytes may have arrived, and a range must not be empty
+	if b.size < 0 { // overlap by one byte: all bytes may have arrived, and an empty range is invalid
 		from = max(from-1, 0)
 	}
 	header := http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}}
@@ -184,7 +185,8 @@ func (b *resumingBody) requestRest() (changed bool, _ error) {
 	return false, nil
 }
 
-// seek checks the version of a later response, and skips its body up to offset. A proxy may have ignored the range.
+// seek checks that a later response is for the same version, and discards its body up to b.offset, since a proxy may have ignored
+// the range.
 func (b *resumingBody) seek(answer *http.Response) (changed bool, _ error) {
 	var start, end int64
 	size := answer.ContentLength

@@ -18,22 +18,23 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Upload is the content of a file. Body is streamed, and not closed.
+// Upload holds a file's content and options for Put or Append. Body is streamed, and not closed.
 type Upload struct {
 	Body io.Reader
 	Size int64  // -1 if unknown
 	Type string // default application/octet-stream
 	New  bool   // Put fails with Precondition if the file exists
 
-	// SHA256 is hexadecimal, or empty. A gate with FeatureDigests refuses other content with Damaged.
+	// SHA256 is the optional hexadecimal digest of Body. A gate with FeatureDigests rejects a mismatch with Damaged.
 	SHA256 string
-	// Modified is the file's time in listings, in seconds, if the gate has FeatureTimes. Default: now. Append ignores it.
+	// Modified is the modification time to show in listings, in whole seconds, if the gate has FeatureTimes. The default is the
+	// current time. Append ignores it.
 	Modified time.Time
-	// Exact keeps the name byte for byte. Otherwise Put replaces a file whose name differs only in Unicode
-	// normalisation. Set it to copy a place, which may have files under both spellings.
+	// Exact matches the name byte for byte. Otherwise Put replaces a file whose name differs only in Unicode normalisation. Set
+	// it when copying a folder, which may have files under both spellings.
 	Exact bool
 
-	// Shape and Month say what records Append adds, such as "purchase" and "2026-03". A grant with shapes needs both.
+	// Shape and Month describe the records that Append adds, such as "purchase" and "2026-03". A grant with shapes requires both.
 	Shape, Month string
 }
 
@@ -42,7 +43,7 @@ func (u Upload) request() (http.Header, error) {
 	if u.New {
 		header.Set("If-None-Match", "*")
 	}
-	if u.Size > 1<<20 { // a refusal then comes before the content is sent
+	if u.Size > 1<<20 { // let the gate reject a large upload before it is sent
 		header.Set("Expect", "100-continue")
 	}
 	if !u.Exact {
@@ -62,7 +63,8 @@ func (u Upload) request() (http.Header, error) {
 	return header, nil
 }
 
-// route returns the route of a file in the place at path. An empty name is the place itself.
+// route returns the route of a file, or of a subfolder if folder is set, in the folder at path. An empty subfolder name means the
+// folder itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
 		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
@@ -77,8 +79,8 @@ func route(path, name string, folder bool) (string, error) {
 	return path + "/" + escape(StoredName(name)) + "/", CheckName(name)
 }
 
-// Get opens a file in the place at path. The caller closes the body of the answer. If the file is damaged,
-// Get or the last read of the body fails with Damaged.
+// Get opens a file in the folder at path. The caller must close the response body. If the file is damaged, Get or the last read
+// of the body fails with Damaged.
 func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, error) {
 	to, err := route(path, name, false)
 	if err != nil {
@@ -99,7 +101,7 @@ func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*
 	return s.send(ctx, method, route, header, sized{u.Body, u.Size})
 }
 
-// Put stores a file in the holder's place at path.
+// Put stores a file in the holder's folder at path.
 func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	to, err := route(path, name, false)
 	if err != nil {
@@ -127,8 +129,8 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	})
 }
 
-// Append adds a file to the place at path, under a grant. The receipt has the name that the gate chose. Its
-// signature is not verified.
+// Append adds a file to the folder at path, under a grant. The receipt has the name that the gate chose. The receipt's signature
+// is not verified.
 func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Receipt, error) {
 	to, err := route(path, "", true)
 	if err != nil {
@@ -150,7 +152,7 @@ func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Rec
 	return s.receiptOf(r, "", func(e grant.Event) bool { return e == grant.EventAppended })
 }
 
-// Delete deletes a file in the holder's place at path.
+// Delete deletes a file from the holder's folder at path.
 func (s *Session) Delete(ctx context.Context, path, name string) error {
 	to, err := route(path, name, false)
 	if err != nil {
@@ -171,14 +173,14 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	})
 }
 
-// List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
+// List returns the direct children of a subfolder of the folder at path, or of the folder itself if folder is "". Every returned
 // name passes CheckName.
 func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
 	all, err := s.list(ctx, path, folder, "")
 	return all.Items, err
 }
 
-// list returns the items of a folder whose names have the prefix.
+// list fetches all pages of a listing, restricted to names that begin with prefix.
 func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Listing, _ error) {
 	to, err := route(path, folder, true)
 	if err != nil {
@@ -208,13 +210,13 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 	return all, err
 }
 
-// Files returns all files of the place at path, also those in folders, with names such as "2026/march.json".
+// Files recursively lists all files in the folder at path, with names such as "2026/march.json".
 func (s *Session) Files(ctx context.Context, path string) ([]Item, error) {
 	files, _, err := s.Walk(ctx, path)
 	return files, err
 }
 
-// Walk is Files, and also counts what the listings omit. Unless that is 0, a copy of the files is not whole.
+// Walk is like Files, but also counts the entries that the gate omitted. If omitted is not 0, a copy of the files is incomplete.
 func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted int, _ error) {
 	files, byFolder, err := s.WalkByFolder(ctx, path)
 	for _, n := range byFolder {
@@ -223,12 +225,12 @@ func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted 
 	return files, omitted, err
 }
 
-// WalkByFolder is Walk with a count for each folder whose listing omits something, such as "2026/", or "" for the place itself.
+// WalkByFolder is like Walk, but counts the omitted entries per subfolder, such as "2026/". The key "" is the folder at path.
 func (s *Session) WalkByFolder(ctx context.Context, path string) (files []Item, omitted map[string]int, _ error) {
 	return s.walk(ctx, path, "")
 }
 
-// FilesWithPrefix is Files for the names that begin with a prefix, such as "purchase/" or "purchase/2026-03.".
+// FilesWithPrefix is like Files, but returns only the names that begin with prefix, such as "purchase/" or "purchase/2026-03.".
 func (s *Session) FilesWithPrefix(ctx context.Context, path, prefix string) ([]Item, error) {
 	files, _, err := s.walk(ctx, path, prefix)
 	return files, err
@@ -263,7 +265,7 @@ func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, 
 	return files, omitted, nil
 }
 
-// Deleted returns the holder's files and places that can be brought back, oldest first.
+// Deleted returns the holder's restorable files and folders, oldest first.
 func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 	err := s.pages(func(query string) (string, error) {
 		var page DeletedList
@@ -280,7 +282,7 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 	return all, err
 }
 
-// Undelete brings back the Deleted with this id. A file that has the name now is deleted in turn.
+// Undelete restores the Deleted item with this ID. If another file has taken its name, that file is deleted in turn.
 func (s *Session) Undelete(ctx context.Context, id string) error {
 	return s.change(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), nil, func() (bool, error) {
 		deleted, err := s.Deleted(ctx)

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	maxAnswer   = 8 << 20          // bytes of an answer that is not a file
-	callTimeout = 30 * time.Second // for such an answer
+	maxAnswer   = 8 << 20          // size limit for responses other than files
+	callTimeout = 30 * time.Second // timeout for requests other than file transfers
 )
 
-// Gate is the gate of one provider. It is safe for concurrent use.
+// Gate is a client for one provider's gate. It is safe for concurrent use.
 type Gate struct {
 	Provider registry.ID
 	Issuer   string // ends in "/"
@@ -29,15 +29,15 @@ type Gate struct {
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
 	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
-	fileBytes int64         // the limit for one file; 0 if the gate does not say
-	closed    bool          // its provider has closed its record
-	strict    bool          // the gate's headers came with its metadata, so they must come with every success
+	fileBytes int64         // maximum file size; 0 if the gate announces none
+	closed    bool          // the provider has deactivated its record
+	strict    bool          // the metadata response had the gate's headers, so every 2xx must have them too
 }
 
 // Has reports whether the gate lists a feature.
 func (g *Gate) Has(f Feature) bool { return g.features != nil && slices.Contains(*g.features, f) }
 
-// CheckSize fails with TooLarge if the gate has announced that it takes no file of this many bytes.
+// CheckSize fails with TooLarge if size exceeds the file size limit that the gate has announced.
 func (g *Gate) CheckSize(size int64) error {
 	if g.fileBytes > 0 && size > g.fileBytes {
 		return grant.Errorf(TooLarge, "the file is too large: this vault's limit is %d bytes", g.fileBytes)
@@ -45,12 +45,11 @@ func (g *Gate) CheckSize(size int64) error {
 	return nil
 }
 
-// Discover returns the gate of a provider. record is the provider's proved record: issuer and token URL come
-// from it alone. Anybody can register another's URL, so the gate must also say that it is this provider's.
-// A company checks first that the provider is active.
+// Discover returns a client for a provider's gate. record must be the provider's verified record, which alone determines the
+// issuer and token URL. Anybody can register someone else's URL, so the gate's metadata must also name this provider. A company
+// should first check that the provider is active.
 //
-// The provider has chosen the address, so transport should be that of package federation/fetch. No redirect
-// is ever followed.
+// The provider chooses the address, so transport should come from package federation/fetch. Redirects are never followed.
 func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {
 	if record == nil || len(record.Endpoints) == 0 {
 		return nil, grant.Errorf(grant.ProviderInactive, "cannot find the gate: "+
@@ -66,7 +65,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	defer cancel()
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
 	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
-	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) { // this request names no grant that could have ended
+	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) { // "revoked" or "expired" makes no sense without a grant
 		return nil, grant.Errorf(WrongGate, "the provider %s runs no gate at %s, its registered endpoint", provider, g.Issuer)
 	}
 	if err != nil {
@@ -94,8 +93,8 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	return g, nil
 }
 
-// DiscoverLast is Discover for a provider that may have closed its record. The address of such a provider may have
-// changed hands, so its Gate sends no files there. She can still fetch, delete and revoke.
+// DiscoverLast is like Discover, but falls back to the last known endpoints if the provider has deactivated its record. Such an
+// address may have changed hands, so the Gate then refuses to upload files. The holder can still fetch, delete and revoke.
 func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, transport http.RoundTripper) (*Gate, error) {
 	if p.Record != nil {
 		return Discover(ctx, provider, p.Record, transport)
@@ -107,20 +106,20 @@ func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, tran
 	return g, err
 }
 
-// Now returns the time at the gate. People's clocks are often wrong, so sign grants with this one. It is at most a
-// day from this machine's time: otherwise a gate could have a grant signed that lasts for years.
+// Now returns the time on the gate's clock. Sign grants with this time, because users' clocks are often wrong. The result is
+// clamped to within a day of the local clock, or a gate could trick the holder into signing a grant that lasts for years.
 func (g *Gate) Now() time.Time {
 	const most = 24 * time.Hour
 	return time.Now().Add(min(max(g.ahead, -most), most))
 }
 
-// Token asks for an access token. by is an auth key for ScopeHolder, and a sign key otherwise. Its locations
-// lie under the issuer. Its grant is not verified.
+// Token requests an access token. by must be an auth key for ScopeHolder, and a signing key for other scopes. The token's
+// locations are checked to lie under the issuer, but its grant is not verified.
 func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
 	return g.token(ctx, by, scope, "")
 }
 
-// token is Token with the text of a stored grant, which may be empty.
+// token is like Token, but also sends storedGrant unless it is empty: see Session.StoredGrant.
 func (g *Gate) token(ctx context.Context, by grant.Signer, scope Scope, storedGrant string) (*Token, error) {
 	assertion, err := grant.Assert(by, g.Issuer, time.Now().Add(g.ahead))
 	if err != nil {
@@ -161,14 +160,14 @@ func (g *Gate) token(ctx context.Context, by grant.Signer, scope Scope, storedGr
 
 const tokenCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/=" // RFC 6750
 
-// PathOf returns the path of the strand at a location, if that is one of this gate.
+// PathOf returns the strand path in a location URL. ok is false unless the URL is a strand's folder at this gate.
 func (g *Gate) PathOf(location string) (path string, ok bool) {
 	path, below := strings.CutPrefix(location, g.Issuer)
 	path, folder := strings.CutSuffix(path, "/")
 	return path, below && folder && registry.ValidPath(path)
 }
 
-// send makes one request. The caller closes the body of the answer, which is the gate's and has a status of 2xx.
+// send makes one request, and succeeds only on a 2xx response from the gate itself. The caller must close the body.
 func (g *Gate) send(ctx context.Context, method, address string, header http.Header, body io.Reader) (*http.Response, error) {
 	ctx, notSent := outbound.TraceSending(ctx)
 	r, err := http.NewRequestWithContext(ctx, method, address, body)
@@ -183,7 +182,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	}
 
 	answer, err := g.transport.RoundTrip(r)
-	if errors.Is(err, Damaged) { // the body is a file from another vault
+	if errors.Is(err, Damaged) { // the request body was a damaged download from another vault
 		return nil, err
 	}
 	if err != nil {
@@ -206,10 +205,11 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	return nil, unanswered(r, Refusal(answer))
 }
 
-// RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.
+// RetryAfter returns the delay in the Retry-After header, which may be seconds or a date (RFC 9110). It returns 0 without the
+// header.
 func RetryAfter(h http.Header) time.Duration { return httpheader.ParseRetryAfter(h, time.Now()) }
 
-// sized is a body with its length, or with -1.
+// sized is a request body and its length, which is -1 if unknown.
 type sized struct {
 	io.Reader
 	size int64

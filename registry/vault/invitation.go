@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// An invitation can carry folders that already have the customer's files. Its code is then SECRET@PROVIDER, so that a wallet
-// sends it to no other vault, and it is redeemed at PathInvitation (apps/FORMAT.md, "An invitation with folders").
+// An invitation can carry folders that already hold the customer's files. Its code then has the form SECRET@PROVIDER, so that a
+// wallet sends it to no other vault. It is redeemed at PathInvitation (apps/FORMAT.md, "An invitation with folders").
 
 // Redemption is the body of a POST to PathInvitation.
 type Redemption struct {
 	Invitation string   `json:"invitation"`
-	Taken      []string `json:"taken,omitempty"` // the ids that the passport uses, which no new place gets
+	Taken      []string `json:"taken,omitempty"` // IDs that the passport already uses, which new folders must avoid
 }
 
 // Redeemed is the response to a Redemption.
@@ -25,20 +25,22 @@ type Redeemed struct {
 	Places []InvitedPlace `json:"places"`
 }
 
-// InvitedPlace is a place that an invitation has given to its holder, with the classes that the provider names for its files.
+// InvitedPlace is a folder that the holder received through an invitation, with the data classes that the provider declares for
+// it.
 type InvitedPlace struct {
 	ID    string   `json:"id"`
 	Path  string   `json:"path"`
 	Class []string `json:"class"`
 }
 
-// HasFolders reports whether a code is that of an invitation with folders.
+// HasFolders reports whether code belongs to an invitation with folders.
 func HasFolders(code string) bool { return strings.Contains(code, "@") }
 
-// ErrHasFolders is the error for such a code in a request for a place, which cannot deliver its folders.
+// ErrHasFolders is returned if an invitation with folders is passed to Session.Place, which cannot deliver them. Use
+// Session.Redeem.
 var ErrHasFolders = grant.Errorf(Invalid, "this invitation carries your existing folders, and was not used")
 
-// Redeem makes the folders of an invitation the holder's places. The same holder can repeat it.
+// Redeem assigns an invitation's folders to the holder. It is idempotent for the same holder.
 func (s *Session) Redeem(ctx context.Context, r Redemption) ([]InvitedPlace, error) {
 	body, err := json.Marshal(r)
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Move takes a step of a move at the place with this id (apps/FORMAT.md, "Moving a strand"). It can be repeated.
+// Move performs one step of a move on the folder with this ID (apps/FORMAT.md, "Moving a strand"). It is idempotent.
 func (s *Session) Move(ctx context.Context, id string, step PlaceRequest) (Place, error) {
 	return s.putPlace(ctx, id, step)
 }
 
-// DeleteMoved is DeletePlace for the end of a move. A gate with FeatureByName deletes only the named files, and keeps any other
-// in its storage. Any other gate deletes the whole place. It can be repeated.
+// DeleteMoved is like DeletePlace, for the old folder at the end of a move. A gate with FeatureByName deletes only the named
+// files, and leaves any others in its storage. Other gates delete the whole folder. It is idempotent.
 func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []string, copied Copied) error {
 	if !s.Gate.Has(FeatureByName) {
 		names = nil
@@ -31,7 +31,8 @@ func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []stri
 		err = afterTest(ctx, func() error {
 			return s.call(ctx, http.MethodPost, PathPlaces+url.PathEscape(id), "application/json", body, new(CopiedFiles))
 		})
-		// During an upgrade, a gate of 0.21.0 may answer. The DELETE then has the place compared again, or deletes it whole.
+		// During an upgrade, a 0.21.0 gate may respond with WrongMethod. The DELETE then either forces the wallet to compare the
+		// folder again, or deletes the whole folder.
 		if err != nil && !errors.Is(err, WrongMethod) {
 			return err
 		}
@@ -39,15 +40,15 @@ func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []stri
 	return s.deletePlace(ctx, id, path, "&copied="+url.QueryEscape(string(copied)))
 }
 
-// Places is Holder without the grants.
+// Places returns the holder's folders. Unlike Holder, it does not page through the grants.
 func (s *Session) Places(ctx context.Context) ([]Place, error) {
 	var page Holder
 	err := s.call(ctx, http.MethodGet, PathHolder, "", nil, &page)
 	return page.Places, err
 }
 
-// GetDeleted opens the deleted file with this id, also if its place is deleted. The caller
-// closes the body of the answer, which is checked as by Get.
+// GetDeleted opens the deleted file with this ID, even if its folder was deleted too. The caller must close the response body,
+// which is checked as in Get.
 func (s *Session) GetDeleted(ctx context.Context, id string) (*http.Response, error) {
 	return s.download(ctx, PathDeleted+"/"+url.PathEscape(id), "version "+id)
 }

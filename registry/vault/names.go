@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The limits of a file's name, in bytes of its StoredName.
+// Length limits in bytes for a file name and for each of its path segments, measured on its StoredName.
 const (
 	MaxName    = 1024
 	MaxSegment = 255
 )
 
-// CheckName checks the name of a file within a place, such as "2026/march.json". It refuses what a server
-// behind a gate, or the disk of whoever copies the file, could read as another path. The reason is Invalid.
+// CheckName validates a file name relative to a folder, such as "2026/march.json". It rejects names that an upstream server, or a
+// file system that receives a copy, could interpret as another path. The error's reason is Invalid.
 func CheckName(name string) error {
 	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
 		return grant.Errorf(Invalid, "file name %.80q: a path segment must not consist only of %%2e, "+
@@ -29,7 +29,7 @@ func CheckName(name string) error {
 
 var encodedDots = regexp.MustCompile(`(?i)(^|/)\.*%2e(\.|%2e)*(/|$)`)
 
-// CheckStoredName is CheckName for a name in a listing or at a server behind a gate.
+// CheckStoredName is like CheckName, for a name in its stored form, as found in a listing or at an upstream.
 func CheckStoredName(name string) error {
 	refuse := func(what string) error { return grant.Errorf(Invalid, "file name %.80q: %s", ShownName(name), what) }
 	switch {
@@ -54,16 +54,17 @@ func CheckStoredName(name string) error {
 	return nil
 }
 
-// unsafe reports whether a character controls a terminal or the direction of text.
+// unsafe reports whether c is a control character or changes the direction of text.
 func unsafe(c rune) bool {
 	return unicode.IsControl(c) || c > 0x7f && unicode.Is(unicode.Bidi_Control, c)
 }
 
-// storedPercent stands for a % before two hexadecimal digits. Some servers would decode such a % again, and
-// earlier clients refuse a listing that has one.
+// storedPercent replaces a % that precedes two hexadecimal digits. Some servers would decode such a % a second time, and older
+// clients reject a listing that contains one.
 const storedPercent = "\u2052" // ⁒
 
-// StoredName returns a name as it stands in URLs and listings: "a%20b" is "a⁒20b" there. Session does this by itself.
+// StoredName returns the form of a name that URLs and listings use: "a%20b" becomes "a⁒20b". Session converts names
+// automatically.
 func StoredName(name string) string { return replaceBeforeHex(name, "%", storedPercent) }
 
 // ShownName is the inverse of StoredName.
@@ -93,10 +94,10 @@ func replaceBeforeHex(name, old, with string) string {
 	return out.String()
 }
 
-// plain makes a stranger's text fit for a message.
+// plain sanitises untrusted text for a message: it truncates the text, and replaces unsafe characters with spaces.
 func plain(s string) string { return strings.Map(visible, s[:min(len(s), 600)]) }
 
-// plainError is plain for an error that may quote a stranger. It keeps only the cause.
+// plainError applies plain to an error whose message may quote untrusted text. Of the wrapped errors, only the cause survives.
 func plainError(err error) error { return cause.Of(err).Errorf("%s", plain(err.Error())) }
 
 func visible(c rune) rune {
@@ -106,5 +107,5 @@ func visible(c rune) rune {
 	return c
 }
 
-// escape returns a path as it stands in a URL.
+// escape percent-encodes a URL path.
 func escape(path string) string { return (&url.URL{Path: path}).EscapedPath() }

@@ -10,37 +10,37 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The reasons of a gate beside those of grant.Check.
+// A gate's error reasons, in addition to those of grant.Check.
 const (
 	Invalid          grant.Reason = "invalid"
-	Unauthorised     grant.Reason = "unauthorised" // no token, an expired one, or an assertion that proves nothing
+	Unauthorised     grant.Reason = "unauthorised" // a missing or expired token, or an invalid client assertion
 	BadSignature     grant.Reason = "bad-signature"
 	WrongScope       grant.Reason = "wrong-scope"
 	InvitationNeeded grant.Reason = "invitation"
-	Blocked          grant.Reason = "blocked" // by the provider
+	Blocked          grant.Reason = "blocked" // blocked by the provider
 	NotFound         grant.Reason = "not-found"
 	WrongMethod      grant.Reason = "method"
 	Conflict         grant.Reason = "conflict"
-	Precondition     grant.Reason = "precondition" // If-Match or If-None-Match
+	Precondition     grant.Reason = "precondition" // If-Match or If-None-Match failed
 	TooLarge         grant.Reason = "too-large"
 	BadRange         grant.Reason = "range"
 	RateLimited      grant.Reason = "rate"
-	Quota            grant.Reason = "quota" // of a passport or of a grant
+	Quota            grant.Reason = "quota" // a passport's or a grant's quota is exceeded
 	Internal         grant.Reason = "internal"
 	UpstreamFailed   grant.Reason = "upstream"
 	Unavailable      grant.Reason = "unavailable"
-	Full             grant.Reason = "full"    // the gate's disk
-	Damaged          grant.Reason = "damaged" // a stored file is missing, or does not have its digest
-	Moving           grant.Reason = "moving"  // the place moves to another vault, and takes no writes
+	Full             grant.Reason = "full"    // the gate's disk is full
+	Damaged          grant.Reason = "damaged" // a stored file is missing, or does not match its digest
+	Moving           grant.Reason = "moving"  // the folder is read-only while it moves to another vault
 
-	// Only a gate with an upstream gives these, for a move or the deletion of a place.
+	// Only a gate with an upstream returns these, when a folder is moved or deleted.
 	Testing       grant.Reason = "testing"        // the gate's test of its upstream is still running
-	UnsafeStorage grant.Reason = "unsafe-storage" // the upstream has not passed that test
-	FilesRemain   grant.Reason = "files-remain"   // the place is deleted, but its files may not be
+	UnsafeStorage grant.Reason = "unsafe-storage" // the upstream has not passed the gate's test
+	FilesRemain   grant.Reason = "files-remain"   // the folder is deleted, but its files may remain
 
-	// Only the client gives these.
-	Unreachable grant.Reason = "unreachable" // no answer came, or one that is not a gate's
-	WrongGate   grant.Reason = "wrong-gate"  // the gate is another provider's, or its answer is false
+	// Only the client produces these.
+	Unreachable grant.Reason = "unreachable" // no response, or a response that is not from a gate
+	WrongGate   grant.Reason = "wrong-gate"  // the gate belongs to another provider, or its response is invalid
 )
 
 var statuses = map[grant.Reason]int{
@@ -71,7 +71,7 @@ var statuses = map[grant.Reason]int{
 	Full:                     http.StatusInsufficientStorage,
 }
 
-// StatusOf returns the HTTP status of a reason. It is 403 for most.
+// StatusOf returns the HTTP status for a reason. The default is 403.
 func StatusOf(r grant.Reason) int {
 	if status, ok := statuses[r]; ok {
 		return status
@@ -79,7 +79,7 @@ func StatusOf(r grant.Reason) int {
 	return http.StatusForbidden
 }
 
-// ReasonOf returns the reason that a status has at any web server, or "".
+// ReasonOf returns the reason that an HTTP status implies at any web server, or "".
 func ReasonOf(status int) grant.Reason {
 	for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge, BadRange,
 		RateLimited, Full} {
@@ -90,13 +90,13 @@ func ReasonOf(status int) grant.Reason {
 	return ""
 }
 
-// Temporary reports whether the same request may succeed later without anybody's consent.
+// Temporary reports whether retrying the same request may succeed later, without new consent from anybody.
 func Temporary(err error) bool {
 	status := StatusOf(grant.ReasonOf(err))
 	return status == http.StatusTooManyRequests || status >= 500
 }
 
-// Problem is a refusal. At the token endpoint it has Error and Description (RFC 6749). Elsewhere it has Type,
+// Problem is the body of an error response. The token endpoint sets Error and Description (RFC 6749). Other routes set Type,
 // Title, Status and Detail (RFC 9457).
 type Problem struct {
 	Type   string `json:"type,omitzero"`
@@ -110,16 +110,16 @@ type Problem struct {
 	Reason     grant.Reason `json:"reason,omitzero"`
 	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
-	Provider   registry.ID  `json:"provider,omitzero"`   // replaced
-	Successor  grant.Name   `json:"successor,omitzero"`  // replaced
-	Exp        int64        `json:"exp,omitzero"`        // expired
+	Provider   registry.ID  `json:"provider,omitzero"`   // if replaced: the successor's provider
+	Successor  grant.Name   `json:"successor,omitzero"`  // if replaced
+	Exp        int64        `json:"exp,omitzero"`        // if expired
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
-// causes are the causes that follow from a reason.
+// causes maps each reason that implies a cause to that cause.
 var causes = map[grant.Reason]cause.Cause{Damaged: cause.FileDamaged, Full: cause.DiskFull, RateLimited: cause.RateLimit}
 
-// ProblemOf returns the members of a refusal that both of its forms have.
+// ProblemOf converts e to a Problem, and sets only the fields that the RFC 6749 and RFC 9457 forms share.
 func ProblemOf(e *grant.Error) Problem {
 	p := Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor, Exp: e.Exp, Ended: e.Ended}
 	p.RetryAfter = int64((max(e.RetryAfter, 0) + time.Second - 1) / time.Second) // rounded up
@@ -129,7 +129,7 @@ func ProblemOf(e *grant.Error) Problem {
 	return p
 }
 
-// err turns the problem of an answer with this status back into an error. The text is a stranger's.
+// err converts p, received with the given HTTP status, back into an error. p's text is untrusted.
 func (p Problem) err(status int) *grant.Error {
 	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
 		Exp: p.Exp, Ended: p.Ended, RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}

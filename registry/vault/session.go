@@ -20,32 +20,32 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Session makes the calls of one client in one scope. It is safe for concurrent use.
+// Session makes authenticated requests to a gate for one client and one scope. It is safe for concurrent use.
 type Session struct {
 	Gate *Gate
 
-	// ResumeFor is how long a download tries to continue after each break of its connection. If the file has changed by
-	// then, the read fails with Unavailable. With 0, the first break ends the download. Set it before the first call.
+	// ResumeFor is how long a download tries to resume each time its connection breaks. If the file has changed meanwhile, the
+	// read fails with Unavailable. Zero disables resuming. Set it before the first call.
 	ResumeFor time.Duration
 
-	// StoredGrant is the text of the scope's grant, or of a predecessor at this provider. With it, a gate can report the end
-	// of a grant that it has lost in a restore. It may be empty. Set it before the first call.
+	// StoredGrant is the optional JWT of the scope's grant, or of a predecessor at this provider. It lets a gate report that a
+	// grant has ended even after losing the grant in a restore. Set it before the first call.
 	StoredGrant string
 
 	by    grant.Signer
 	scope Scope
 
-	fetching chan struct{} // a lock, held while a token is fetched. A wait for a mutex would stop the clock of synctest.
+	fetching chan struct{} // a lock held while fetching a token; blocking on a mutex would stall synctest's clock
 	token    atomic.Pointer[Token]
 	until    time.Time
 }
 
-// As returns a session. It does no I/O. by is as for Token.
+// As returns a session that authenticates as by: see Gate.Token for the required key. It does no I/O.
 func (g *Gate) As(by grant.Signer, scope Scope) *Session {
 	return &Session{Gate: g, by: by, scope: scope, fetching: make(chan struct{}, 1)}
 }
 
-// Token returns a token that is good for a while. Do not modify it.
+// Token returns the cached access token, or fetches a new one if it is about to expire. Do not modify the result.
 func (s *Session) Token(ctx context.Context) (*Token, error) {
 	s.fetching <- struct{}{}
 	defer func() { <-s.fetching }()
@@ -63,8 +63,8 @@ func (s *Session) Token(ctx context.Context) (*Token, error) {
 	return t, nil
 }
 
-// send makes a request with a token. If the gate no longer knows the token, as after a restore, send gets
-// another. It repeats the request with that, unless the body is a stream.
+// send makes a request with an access token. If the gate rejects the token, as it may after a restore, send discards it and
+// retries once with a new one, unless the body is a stream.
 func (s *Session) send(ctx context.Context, method, route string, header http.Header, body io.Reader) (*http.Response, error) {
 	if header == nil {
 		header = http.Header{}
@@ -95,7 +95,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 	}
 }
 
-// call makes a request whose body is short, and decodes the answer into out.
+// call makes a request with a small body, and decodes the JSON response into out.
 func (s *Session) call(ctx context.Context, method, route, mediaType string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -110,7 +110,7 @@ func (s *Session) call(ctx context.Context, method, route, mediaType string, bod
 	return s.Gate.decode(answer, out)
 }
 
-// change makes a request that has no body, and whose answer has none. readBack is as for Gate.confirm.
+// change makes a write whose request and response have no body. See Gate.confirm for readBack.
 func (s *Session) change(ctx context.Context, method, route string, header http.Header, readBack func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -121,7 +121,7 @@ func (s *Session) change(ctx context.Context, method, route string, header http.
 	return s.Gate.confirm(answer, readBack)
 }
 
-// pages calls get with "" and then with each cursor that it returns, until that is empty.
+// pages calls get once per page, with the query for the previous page's cursor, until get returns an empty cursor.
 func (s *Session) pages(get func(query string) (next string, err error)) error {
 	for after := ""; ; {
 		next, err := get("?after=" + url.QueryEscape(after))
@@ -135,14 +135,13 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 	}
 }
 
-// Place returns the holder's place for the strand with this id, and makes it if there is none. invitation
-// may be empty.
+// Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. invitation may be empty.
 func (s *Session) Place(ctx context.Context, id, invitation string) (Place, error) {
 	return s.putPlace(ctx, id, PlaceRequest{Invitation: invitation})
 }
 
-// Disclose shows the gate a disclosure for the place with this id. Call it after the update that adds a
-// strand is proved. For an edit, call it before the update, and again after it.
+// Disclose sends the gate a strand's disclosure for the folder with this ID. When adding a strand, call it after the passport's
+// update has been proved. When editing a strand, call it both before and after the update.
 func (s *Session) Disclose(ctx context.Context, id, disclosure string) (Place, error) {
 	return s.putPlace(ctx, id, PlaceRequest{Disclosure: disclosure})
 }
@@ -169,8 +168,8 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 	return p, nil
 }
 
-// DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated, and a repetition
-// succeeds after FilesRemain.
+// DeletePlace revokes a folder's grants, and deletes the folder with its data. It is idempotent: after FilesRemain, a second call
+// succeeds.
 func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
 	return s.deletePlace(ctx, id, path, "")
 }
@@ -184,12 +183,12 @@ func (s *Session) deletePlace(ctx context.Context, id, path, query string) error
 	return afterTest(ctx, func() error { return s.change(ctx, http.MethodDelete, route, nil, isGone) })
 }
 
-// afterTest repeats a request while the gate tests its upstream, which can take minutes at a slow one.
+// afterTest retries a request while the gate is still testing its upstream, which can take minutes if the upstream is slow.
 func afterTest(ctx context.Context, request func() error) error {
 	return retry.Run(ctx, retry.Policy{For: 5 * time.Minute, First: time.Second, If: retry.On(Testing)}, request)
 }
 
-// Holder returns the holder's places and all her grants. Nothing in it is verified.
+// Holder returns all of the holder's folders and grants. The result is not verified.
 func (s *Session) Holder(ctx context.Context) (all Holder, _ error) {
 	err := s.pages(func(query string) (string, error) {
 		var page Holder
@@ -204,8 +203,8 @@ func (s *Session) Holder(ctx context.Context) (all Holder, _ error) {
 	return all, err
 }
 
-// Deposit hands a grant to the gate, and returns the receipt for that. It can be repeated. A repeated deposit
-// also confirms a grant that is paused. The receipt's signature is not verified.
+// Deposit submits a grant to the gate, and returns the receipt. It is safe to repeat, and a repeated deposit also confirms a
+// paused grant. The receipt's signature is not verified.
 func (s *Session) Deposit(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	var r Receipted
 	if err := s.call(ctx, http.MethodPost, PathGrants, "application/jwt", []byte(g.Text()), &r); err != nil {
@@ -214,13 +213,13 @@ func (s *Session) Deposit(ctx context.Context, g *grant.Grant) (*grant.Receipt, 
 	return s.receiptOf(r, g.Name, func(e grant.Event) bool { return e == grant.EventGranted })
 }
 
-// Revoke ends a grant for good, as its holder or its grantee. It can be repeated. The receipt is as for
-// Deposit; its event is replaced if the grant had ended that way before.
+// Revoke permanently ends a grant, on behalf of its holder or its company. It is idempotent. The receipt's signature is not
+// verified, and its event is "replaced" if the grant had already been replaced.
 func (s *Session) Revoke(ctx context.Context, name grant.Name) (*grant.Receipt, error) {
 	return s.end(ctx, name, "")
 }
 
-// Replace is Revoke, and sends the grantee on to a successor that the holder has deposited.
+// Replace is like Revoke, but also refers the company to a successor grant that the holder has deposited.
 func (s *Session) Replace(ctx context.Context, name grant.Name, successor *grant.Grant) (*grant.Receipt, error) {
 	return s.end(ctx, name, "?"+url.Values{"provider": {string(successor.Aud)}, "successor": {string(successor.Name)}}.Encode())
 }
@@ -242,8 +241,8 @@ func (s *Session) receiptOf(answer Receipted, name grant.Name, expected func(gra
 	return r, nil
 }
 
-// Receipts returns the receipts of a holder or a grantee after a cursor, oldest first; all for "". They are
-// not verified: see grant.ParseReceipt and grant.Chains. An error ends the sequence.
+// Receipts iterates over a holder's or a company's receipts after a cursor, oldest first. An empty cursor starts at the
+// beginning. The receipts are not verified: see grant.ParseReceipt and grant.Chains. An error ends the sequence.
 func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptLine, error] {
 	return func(yield func(ReceiptLine, error) bool) {
 		for cursor := after; ; {

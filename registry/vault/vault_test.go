@@ -128,7 +128,7 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	}
 }
 
-// A gate of 0.20.0 sends no cause, and no gate sends one with an internal error.
+// A 0.20.0 gate never sends a cause, and no gate sends one with an internal error, so the client must infer "outcome-unknown".
 func TestWriteThatFailsInsideGateHasUnknownOutcome(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	for body, want := range map[string]string{
@@ -165,7 +165,7 @@ func TestWriteThatFailsInsideGateHasUnknownOutcome(t *testing.T) {
 	}
 }
 
-// FuzzCheckName: a name that passes stays below its folder, however a server decodes or cleans it.
+// FuzzCheckName checks that an accepted name stays inside its folder, however a server decodes or cleans it.
 func FuzzCheckName(f *testing.F) {
 	for _, seed := range []string{"a/b.json", "100% ü", "../a", "%2e%2e/a", `..\a`, "a//b", "..;/a"} {
 		f.Add(seed)

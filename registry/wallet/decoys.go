@@ -10,15 +10,15 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// decoyHalf is the length in bytes of each half of a decoy. A record hides its number of strands among decoys.
-// Its holder must be able to tell decoys from strands that the registry does not show. Otherwise
-// no decoy could be replaced, and the list could only grow. So a decoy is 16 random bytes and 16 bytes of
-// their HMAC, under a secret derived from the holder's key. Without that key it looks like any other digest.
+// decoyHalf is the length in bytes of each half of a decoy. Decoys hide how many strands a record has. The holder must be able to
+// distinguish them from private strands, or no decoy could ever be replaced and the list could only grow. A decoy is therefore 16
+// random bytes followed by 16 bytes of their HMAC, under a secret derived from the holder's key. Without that key, it looks like
+// any other digest.
 const decoyHalf = 16
 
 type decoys struct{ secret [32]byte }
 
-// decoysOf returns the decoys of a key. The result makes and recognises them.
+// decoysOf returns the decoy generator for a key, which also recognises the decoys that it made.
 func decoysOf(key jws.PrivateKey) (decoys, error) {
 	pem, err := key.PEM()
 	if err != nil {
@@ -44,8 +44,8 @@ func (d decoys) made(digest registry.Digest) bool {
 	return hmac.Equal(d.mark(sum[:decoyHalf]), sum[decoyHalf:])
 }
 
-// place adds the digest of a strand. It replaces a decoy of this key if there is one. Otherwise it makes the
-// list longer, and pads it with decoys to 8, 16, 32 or 64 digests.
+// place adds a strand's digest to digests, replacing one of this key's decoys if possible. Otherwise it appends the digest, and
+// pads the list with decoys to 8, 16, 32 or 64 entries.
 func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	placed := slices.Clone(digests)
 	if at := slices.IndexFunc(placed, d.made); at >= 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Decoys pad a passport's list of digests, to hide how many strands it has. A wallet derives them from its key, so
-// that it can tell them from real strands. In these tests, the random registry.NewDecoy stands for a real strand.
+// Decoys pad a passport's list of digests, to hide how many strands it has. A wallet derives them from its key, so that it can
+// distinguish them from real strands. In these tests, a random registry.NewDecoy stands in for a real strand.
 
 func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	t.Helper()
@@ -41,8 +41,8 @@ func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 	}
 }
 
-// place puts a strand's digest where one of the key's own decoys was. A list starts with 8 digests, and doubles when it
-// has no such decoy left.
+// insert replaces one of the key's own decoys with a strand's digest. A list starts with 8 digests, and doubles when no such
+// decoy is left.
 func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
@@ -86,7 +86,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	}
 }
 
-// A list of the maximum length cannot grow, so place fails if none of the decoys is its own.
+// A list of the maximum length cannot grow, so insert fails if the key recognises none of the decoys.
 func TestPlaceFailsInFullList(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
@@ -117,8 +117,7 @@ func TestRemoveReplacesStrandWithDecoy(t *testing.T) {
 	}
 }
 
-// TestDecoyOfEarlierReleaseIsRecognised checks that a decoy that an earlier release made is still known to its key.
-// An unknown decoy could never be replaced.
+// A key must still recognise the decoys that an earlier release made with it, or they could never be replaced.
 func TestDecoyOfEarlierReleaseIsRecognised(t *testing.T) {
 	t.Parallel()
 	key, err := jws.ParsePrivateKey([]byte(`-----BEGIN PRIVATE KEY-----

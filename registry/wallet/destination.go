@@ -13,14 +13,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A move's destination cannot be changed, so a refused arrival strands the passport for good. A country's log continues the
-// entries that it has of a passport. After a restore, these may differ from the entries in the passport's history.
+// A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. The destination's log
+// continues from the entries that it already has for the passport, and after a restore those may differ from the passport's
+// history.
 
-// CheckDestination asks the destination whether it can take a passport from the source. Call it before a transfer is signed, as
-// Move does. The error's kind is Conflict if the destination cannot. A move that the source has lost in a restore may be
-// repeated.
+// CheckDestination checks that the destination registry can accept the passport from the source. Call it before signing a
+// transfer, as Move does. The error's kind is Conflict if the destination cannot. Repeating a move that the source lost in a
+// restore is allowed.
 //
-// The destination's proof is verified if the wallet trusts its log. Otherwise the node's word serves.
+// The destination's proof is verified if the wallet trusts its log. Otherwise the node's response is taken on trust.
 func (w *Wallet) CheckDestination(ctx context.Context, source, destination *client.Client, id registry.ID) error {
 	here, _, err := source.Bundle(ctx, id, proof.Query{}, true)
 	if err != nil {
@@ -35,7 +36,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		return err
 	}
 
-	if logged.Count > left.Count { // the passport may have arrived there by a move that the source has lost
+	if logged.Count > left.Count { // the passport may have arrived there in a move that the source has lost
 		home, err := bundleAtHome(ctx, destination, id)
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err
@@ -53,7 +54,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		"No transfer was signed, so the passport stays in country %s", to, id, cause, here.Country())
 }
 
-// fetchOpening returns a registry's country, and what its log has of a record.
+// fetchOpening returns a registry's country, and the record's opening in that registry's map.
 func (w *Wallet) fetchOpening(ctx context.Context, c *client.Client, id registry.ID) (registry.Country, merkle.Opening, error) {
 	b, err := c.SubjectBundle(ctx, merkle.RecordKey(string(id)), true)
 	if err != nil {
@@ -66,7 +67,7 @@ func (w *Wallet) fetchOpening(ctx context.Context, c *client.Client, id registry
 	return b.Country(), opening, err
 }
 
-// openingIn returns what the bundle of a record's subject says of the record.
+// openingIn extracts the record's opening from a subject bundle, and verifies the bundle if the wallet trusts its log.
 func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID) (none merkle.Opening, _ error) {
 	if b.Subject == nil {
 		return none, registry.Errorf(registry.Unverifiable, "it is not about %s", id)
@@ -76,12 +77,12 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 		return none, err
 	}
 
-	// Wallet.Trust expects the bundle of a record.
+	// Wallet.Trust expects a bundle with Record set.
 	about := *b
 	about.Record = &proof.History{ID: id}
 	trust, err := w.demanded(ctx, &about)
 	if errors.Is(err, ErrNoTrust) {
-		trust, _ = w.Dir.pinned(id) // Prove reports a damaged file
+		trust, _ = w.Dir.pinned(id) // Prove reports a damaged trust file
 	} else if err != nil {
 		return none, err
 	}
@@ -116,8 +117,8 @@ func openingInMap(id registry.ID, mapProof proof.Bytes, seal proof.Seal) (merkle
 	return merkle.CheckSubject(mapProof, merkle.Hash(seal.Root), merkle.RecordKey(string(id)))
 }
 
-// bundleAtHome follows a passport from a registry to the country in which it lives, and returns its unverified bundle there.
-// The error's kind is Misdirected if it lives in none.
+// bundleAtHome follows a passport's moves from a registry to its current country, and returns its unverified bundle from there.
+// The error's kind is Misdirected if the passport lives in no country.
 func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*proof.Bundle, error) {
 	home, err := from.Home(ctx, id)
 	if err != nil {
@@ -127,9 +128,9 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport has reached the country to from a source, and is erased now. No history is left
-// to compare. If that country was restored since the passport left it, the erased record may be the one of the earlier stay.
-// home may be nil.
+// erasedAfterArrival reports whether a passport arrived in the country to from source, and has since been erased, which leaves no
+// history to compare. If that country was restored after the passport last left it, the erased record may be from the earlier
+// stay, and the result is false. home may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
@@ -143,8 +144,8 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
-// hasMove reports whether the history in a passport's present country has the move that a source has closed, or else the lost
-// move that it repeats.
+// hasMove reports whether the history in a passport's current country includes the move that the source has closed, or the lost
+// move that this one repeats.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true

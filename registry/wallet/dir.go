@@ -18,29 +18,28 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Dir is a wallet directory: it keeps what a person cannot get back elsewhere. Only its owner can read its
+// Dir is a wallet directory, which stores the data that its owner cannot recover from anywhere else. Only the owner can read its
 // files (mode 0600 in directories of 0700). They are plain text, and a copy of the directory is a backup.
 //
 //	keys/NAME.pem              private keys by name
-//	strands/SUFFIX/ID.*.json   disclosures of granted strands, by the end of the passport's identifier
-//	proofs/SUFFIX.json         the last proof of a record; SUFFIX.trust.txt is what it was verified by
+//	strands/SUFFIX/ID.*.json   disclosures of private strands; SUFFIX is the last part of the record's identifier
+//	proofs/SUFFIX.json         the record's latest proof; SUFFIX.trust.txt is the trust file that verified it
 //	proofs/SUFFIX.since/OP     operations that are not in that proof yet
 //	proofs/SUFFIX.signed/OP    operations that this wallet has signed for somebody else to send
-//	trust.txt                  whose signatures proofs need, if the owner has put the file there
+//	trust.txt                  an optional trust file for all proofs, supplied by the owner
 //	outbox/…                   signed objects that are not confirmed yet
 //
-// Methods make the directories that they write to. Several processes may use a Dir at the same time.
+// Methods create directories as needed. Several processes may use a Dir at the same time.
 type Dir string
 
-// DefaultDir returns the wallet directory of a user: dcann/wallet in XDG_DATA_HOME, or in ~/.local/share
-// (LOCALAPPDATA on Windows). env looks up a variable of the environment.
-// The result is empty if the user has no home.
+// DefaultDir returns the user's wallet directory: dcann/wallet under XDG_DATA_HOME, or else under ~/.local/share (LOCALAPPDATA on
+// Windows). env looks up an environment variable. The result is empty if the user has no home directory.
 func DefaultDir(env func(name string) string) Dir {
 	data := env("XDG_DATA_HOME")
 	if !filepath.IsAbs(data) && runtime.GOOS == "windows" {
 		data = env("LOCALAPPDATA")
 	}
-	if !filepath.IsAbs(data) { // as the XDG specification demands
+	if !filepath.IsAbs(data) { // the XDG specification ignores relative paths
 		home := env("HOME")
 		if !filepath.IsAbs(home) {
 			return ""
@@ -50,13 +49,12 @@ func DefaultDir(env func(name string) string) Dir {
 	return Dir(filepath.Join(data, "dcann", "wallet"))
 }
 
-// keyName matches the names of keys. They are file names on every system.
+// keyName matches valid key names, which are valid file names on every system.
 var keyName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 
 const keySuffix = ".pem"
 
-// KeyFile returns the path of the key with this name, whether the file exists or not. ok is false if no key
-// can have this name, or if d is empty.
+// KeyFile returns the path of the named key's file, whether or not it exists. ok is false if name is invalid or d is empty.
 func (d Dir) KeyFile(name string) (path string, ok bool) {
 	if d == "" || !keyName.MatchString(name) {
 		return "", false
@@ -73,8 +71,7 @@ func (d Dir) Key(name string) (jws.PrivateKey, error) {
 	return ReadKey(path)
 }
 
-// CreateKey keeps a new key under a name, and returns its file. It never replaces a key: the error is then
-// fs.ErrExist.
+// CreateKey saves a new key under name, and returns its path. It never overwrites a key, and fails with fs.ErrExist instead.
 func (d Dir) CreateKey(name string, key jws.PrivateKey) (path string, err error) {
 	path, ok := d.KeyFile(name)
 	if !ok {
@@ -91,7 +88,7 @@ func badName(name string) error {
 		"- and _), or no wallet directory is set", name)
 }
 
-// Keys returns the names of all keys, in order.
+// Keys returns the sorted names of all keys.
 func (d Dir) Keys() ([]string, error) {
 	if d == "" {
 		return nil, nil
@@ -111,7 +108,7 @@ func (d Dir) Keys() ([]string, error) {
 	return names, nil
 }
 
-// keptStrand is the content of a strand's file. The strand is there for people: the disclosure contains it.
+// keptStrand is the format of a strand's file. The Strand field duplicates the disclosure's content for human readers.
 type keptStrand struct {
 	Passport   registry.ID     `json:"passport"`
 	Digest     registry.Digest `json:"digest"`
@@ -119,8 +116,8 @@ type keptStrand struct {
 	Disclosure string          `json:"disclosure"`
 }
 
-// KeepStrand keeps the disclosure of a strand that the registry shows to nobody. Do so before the strand is
-// sent. The disclosure stays when the strand is removed, because a recovery can bring the strand back.
+// KeepStrand saves the disclosure of a private strand. Call it before submitting the strand. The file remains after the strand is
+// removed, because a recovery can bring the strand back.
 func (d Dir) KeepStrand(passport registry.ID, strand registry.Disclosure) error {
 	if d == "" {
 		return registry.Errorf(registry.Invalid, "cannot save the strand's disclosure: there is no wallet directory")
@@ -137,8 +134,8 @@ func (d Dir) KeepStrand(passport registry.ID, strand registry.Disclosure) error 
 	return durable.Replace(filepath.Join(dir, name), append(text, '\n'), 0o600)
 }
 
-// Strands returns the kept disclosures of a passport. Several can have the same id: the record has the digest
-// of at most one of them. It also finds files of the first wallets, which are named by the id alone.
+// Strands returns a passport's saved disclosures. Several can share a strand ID, but the record lists at most one of those. It
+// also reads the older file layout, in which a file is named after the strand ID alone.
 func (d Dir) Strands(passport registry.ID) ([]registry.Disclosure, error) {
 	if d == "" {
 		return nil, nil
@@ -178,7 +175,7 @@ func (d Dir) strands(passport registry.ID) string {
 	return filepath.Join(string(d), "strands", suffix)
 }
 
-// Outbox returns the directory for the outboxes of keys that this wallet keeps, and makes it.
+// Outbox returns the directory that holds this wallet's outbox files, and creates it if necessary.
 func (d Dir) Outbox() (string, error) {
 	dir := filepath.Join(string(d), "outbox")
 	return dir, durable.MakeDir(dir, 0o700)

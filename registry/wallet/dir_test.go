@@ -15,8 +15,8 @@ import (
 
 const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
-// The wallet lies under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. The table maps the wanted
-// directory to the environment.
+// The wallet directory is under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. cases maps each expected
+// directory to its environment.
 func TestDefaultDir(t *testing.T) {
 	t.Parallel()
 	cases := map[Dir]map[string]string{
@@ -69,7 +69,7 @@ func TestDirKeepsKeys(t *testing.T) {
 	}
 }
 
-// Everything in the directory is for its owner only.
+// Only the owner may access the files and directories in a wallet.
 func TestDirIsPrivate(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "wallet"))
@@ -110,7 +110,7 @@ func TestDirIsPrivate(t *testing.T) {
 	}
 }
 
-// A wallet keeps every distinct version of a strand once. Here health has two versions, and one is stored twice.
+// A wallet saves each distinct version of a strand once. Here "health" has two versions, and one of them is saved twice.
 func TestDirKeepsStrands(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
@@ -124,7 +124,7 @@ func TestDirKeepsStrands(t *testing.T) {
 		}
 	}
 
-	// The first wallets named a strand's file by its id alone.
+	// Simulate the older layout, in which a strand's file is named after its ID alone.
 	named, err := filepath.Glob(filepath.Join(string(dir), "strands", "*", "shop.*json"))
 	if err != nil || len(named) != 1 {
 		t.Fatalf("got files %v, %v, want one for the strand shop", named, err)

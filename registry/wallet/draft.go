@@ -7,20 +7,20 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Draft is an operation before it is signed. An operation that changes a record carries the whole record. So
-// a change is: take the Draft that follows the history, edit its Record, and sign.
+// Draft is an unsigned operation. Operations carry the whole record, so to make a change, get a Draft from the record's history,
+// edit its Record, and sign it.
 type Draft struct {
 	registry.Content
-	Disclosures []registry.Disclosure // of strands that were added
-	strand      registry.Digest       // the strand that was added or removed last
+	Disclosures []registry.Disclosure // disclosures of the added strands
+	strand      registry.Digest       // the most recently added or removed strand
 }
 
-// Create returns the draft that makes a record in a country. It copies the record.
+// Create returns a draft that creates a record in a country. It copies the record.
 func Create(country registry.Country, record *registry.Record) *Draft {
 	return &Draft{Content: registry.Content{Act: registry.Create, Country: country, Record: record.Clone()}}
 }
 
-// Update returns the draft that follows a history. Its Record is a copy of the record in force, to be edited.
+// Update returns a draft for the next update after history. Its Record is a copy of the current record, for the caller to edit.
 // The record must not be erased.
 func Update(history *registry.Replay) *Draft {
 	d := follow(history, registry.Update)
@@ -28,11 +28,10 @@ func Update(history *registry.Replay) *Draft {
 	return d
 }
 
-// Deactivate returns the draft that ends a record. A stronger key can undo it within the recovery window,
-// usually 72 hours.
+// Deactivate returns a draft that deactivates a record. A stronger key can undo it within the recovery window, usually 72 hours.
 func Deactivate(history *registry.Replay) *Draft { return follow(history, registry.Deactivate) }
 
-// Erase returns the draft that removes what a registry holds of a deactivated passport, for ever.
+// Erase returns a draft that permanently removes a deactivated passport's data from the registry.
 func Erase(history *registry.Replay) *Draft { return follow(history, registry.Erase) }
 
 func follow(history *registry.Replay, act registry.Act) *Draft {
@@ -40,15 +39,15 @@ func follow(history *registry.Replay, act registry.Act) *Draft {
 	return &Draft{Content: registry.Content{Act: act, ID: head.ID, Prev: head.Head, Seq: head.Seq + 1}}
 }
 
-// Sign signs the draft with a rotation key. now is the signer's clock, which a registry compares with its
-// own. The error's kind is Invalid or TooLarge, or the error is that of key.
+// Sign signs the draft with a rotation key, dated now. A registry compares that time with its own clock. Errors from key are
+// passed through; all others are of kind Invalid or TooLarge.
 func (d *Draft) Sign(key jws.Signer, now time.Time) (*registry.Operation, error) {
 	content := d.Content
 	content.Iat = now.Unix()
 	return content.Sign(key, d.Disclosures...)
 }
 
-// Letter signs the draft, like Sign, for an Outbox.
+// Letter signs the draft, like Sign, and wraps the operation in a Letter for an Outbox.
 func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
 	op, err := d.Sign(key, now)
 	if err != nil {
@@ -57,7 +56,7 @@ func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
 	return Letter{ID: op.ID, Op: op.Name, Strand: d.strand, Object: string(op.Bytes())}, nil
 }
 
-// Pad gives a new passport its strands, and hides their number among decoys that key can recognise.
+// Pad adds a new passport's initial strands, and hides their number among decoys that key can recognise.
 func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {
@@ -71,9 +70,8 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	return nil
 }
 
-// AddStrand puts a strand into the record, in place of a decoy of key if there is one. Keep the disclosure of
-// a granted strand before you send it: a registry may withhold it (Dir.KeepStrand). The error's kind is
-// Invalid if the passport is full.
+// AddStrand adds a strand to the record, replacing one of key's decoys if there is one. Save a private strand's disclosure with
+// Dir.KeepStrand before submitting it, because a registry may withhold it. The error's kind is Invalid if the passport is full.
 func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {
@@ -87,8 +85,8 @@ func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error 
 	return nil
 }
 
-// RemoveStrand puts a decoy of key in the place of a strand. The error's kind is Invalid if the record has no
-// strand with this digest.
+// RemoveStrand replaces a strand with a decoy that key can recognise. The error's kind is Invalid if the record has no strand
+// with this digest.
 func (d *Draft) RemoveStrand(key jws.PrivateKey, strand registry.Digest) error {
 	own, err := decoysOf(key)
 	if err != nil {

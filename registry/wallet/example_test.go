@@ -10,9 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// A person makes a passport with two keys. A thief with the weaker one takes it over, and the stronger one
-// undoes that. A wallet gets the history from a registry, by client.Replay. Here the program applies each
-// operation itself.
+// A person creates a passport with two keys. A thief takes it over with the weaker key, and the person undoes that with the
+// stronger one. A real wallet fetches the history with client.Replay; this example applies each operation itself.
 func Example() {
 	home, err := os.MkdirTemp("", "wallet-")
 	check(err)
@@ -31,7 +30,7 @@ func Example() {
 	history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
 	id := send(history, draft, phone).ID
 
-	// Add a private strand, which only grantees get to see. The wallet must store its disclosure.
+	// Add a private strand, which only companies with a grant can see. The wallet must store its disclosure.
 	strand, err := registry.NewDisclosure(registry.Strand{
 		ID:         "purchases",
 		Provider:   "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da",

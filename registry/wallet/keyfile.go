@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// maxSecret is the most that is read of a secret file, in bytes. A key takes about 250.
+// maxSecret limits how many bytes of a secret file are read. A key file has about 250.
 const maxSecret = 64 << 10
 
-// ReadKey reads a private key from a file that CreateKey has written. It refuses what ReadSecret refuses.
+// ReadKey reads a private key from a file written by CreateKey. It checks the file's permissions as ReadSecret does.
 func ReadKey(path string) (jws.PrivateKey, error) {
 	text, err := ReadSecret(path)
 	if err != nil {
@@ -27,8 +27,8 @@ func ReadKey(path string) (jws.PrivateKey, error) {
 	return key, nil
 }
 
-// ReadSecret reads a small secret file. Like ssh, it refuses a file to which other users have access: they
-// could have copied the key in it. The error is fs.ErrNotExist if the file is missing.
+// ReadSecret reads a small secret file. Like ssh, it rejects a file that other users can access, because they could have copied
+// the key. The error is fs.ErrNotExist if the file is missing.
 func ReadSecret(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -66,7 +66,7 @@ func CreateKey(path string, key jws.PrivateKey) error {
 	return nil
 }
 
-// existsError is the path of a key file that is there already.
+// existsError reports that the key file at this path already exists.
 type existsError string
 
 func (e existsError) Error() string {

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// AddKey lists a key in r for a use. Without an id, the key gets the next free <use>-<n>. If r lists the key
-// already, it gains the use. The error's kind is Invalid if it is listed under another id.
+// AddKey adds key to r's listed keys for the given use. If id is empty, the key gets the next free <use>-<n>. If r already lists
+// the key, AddKey adds the use to it. The error's kind is Invalid if the key is listed under another id.
 //
-// AddKey sees only r, so a free id may be that of a removed key. For a record with a history, pass the id from [KeyID].
+// AddKey sees only r, so it may reuse the id of a removed key. For a record with a history, pass the id from [KeyID].
 func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) error {
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	switch {
@@ -29,9 +29,9 @@ func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) e
 	return nil
 }
 
-// KeyID returns the id under which to list key in r, the record that follows these operations. That is the id that key has
-// in r, or else the first free <use>-<n> that has never named another key. JWT libraries cache keys by id: under a reused
-// id, they would refuse the new key and accept the old one.
+// KeyID returns the id to use for key in r, the record that follows the past operations. This is key's existing id in r, or else
+// the first free <use>-<n> that no other key has ever had. JWT libraries cache keys by id, so under a reused id they would reject
+// the new key and accept the old one.
 func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
 	taken := TakenKeyIDs(past, key)
 	for _, listed := range r.Keys {
@@ -49,7 +49,7 @@ func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key j
 	}
 }
 
-// TakenKeyIDs returns the set of ids under which these operations, undone ones included, have listed a key other than except.
+// TakenKeyIDs returns the ids that the past operations, including undone ones, have assigned to any key other than except.
 func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool {
 	taken := map[string]bool{}
 	for _, accepted := range past {
@@ -66,8 +66,8 @@ func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool 
 	return taken
 }
 
-// RemoveKey takes the key with this id out of r. Grants that it signed are no longer valid. The
-// error's kind is Invalid if r lists no such key.
+// RemoveKey removes the key with this id from r, which invalidates the grants that it signed. The error's kind is Invalid if r
+// lists no such key.
 func RemoveKey(r *registry.Record, id string) error {
 	at, err := find(r, id)
 	if err == nil {
@@ -95,7 +95,7 @@ func find(r *registry.Record, id string) (int, error) {
 	return at, nil
 }
 
-// KeyIDs returns the ids of the listed keys of r as text for people.
+// KeyIDs formats the ids of r's listed keys for a message.
 func KeyIDs(r *registry.Record) string {
 	if len(r.Keys) == 0 {
 		return "none"

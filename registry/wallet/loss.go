@@ -16,22 +16,23 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-// Loss is what a restore of a registry has taken from a record that the wallet keeps a proof of.
+// Loss describes the changes to a record that its registry lost in a restore, relative to the wallet's saved proof.
 type Loss struct {
-	// Before is the history in the kept proof, and Now that in today's. Either is nil for an erased or absent record.
+	// Before is the history in the saved proof, and Now the history in the new proof. Either is nil for an erased or absent
+	// record.
 	Before, Now *registry.Replay
 
-	Operations []registry.Accepted // of Before, which Now lacks
-	Unsaved    []registry.OpID     // later operations that Now lacks, of which the wallet has only the names
+	Operations []registry.Accepted // operations in Before that Now lacks
+	Unsaved    []registry.OpID     // later operations that Now lacks; the wallet has only their IDs
 
 	id      registry.ID
 	kept    Kept
-	strands []registry.Disclosure // that the wallet knows, past ones too
+	strands []registry.Disclosure // all strands that the wallet knows, including removed ones
 	needs   repair.Outstanding
 }
 
-// lossIn compares a proof with the kept one. It returns nil unless a restore lies between the two. It also does so if the kept
-// proof does not verify, which then cannot be signed again.
+// lossIn compares a new proof with the saved one. It returns nil unless the registry was restored between the two. It also
+// returns nil if the saved proof does not verify, since its changes then cannot be signed again.
 func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 	kept := t.Kept.Proof
 	if kept == nil || kept.Country() != t.Bundle.Country() || kept.Seal.Epoch >= t.Answer.Epoch {
@@ -48,7 +49,7 @@ func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 
 	l := &Loss{Before: before.Record(id).History(), Now: t.Answer.Record(id).History(), id: id, kept: t.Kept}
 	l.needs = repair.MarkOf(before.Record(id), before.Checkpoint).Check(t.Answer.Record(id))
-	l.strands, _ = w.Dir.Strands(id) // a damaged file must not keep a stolen key in the record
+	l.strands, _ = w.Dir.Strands(id) // a damaged strand file must not block the removal of a stolen key
 	for _, s := range before.Strands {
 		l.strands = append(l.strands, s.Disclosure)
 	}
@@ -80,7 +81,7 @@ func operationsOf(history *registry.Replay) []registry.Accepted {
 	return history.Operations()
 }
 
-// refusal returns why a reader who has seen the lost changes refuses the record, or nil.
+// refusal returns the reason why clients that saw the lost changes reject the record, or nil if they accept it.
 func (l *Loss) refusal() error {
 	switch {
 	case len(l.Unsaved) > 0:
@@ -94,7 +95,8 @@ func (l *Loss) refusal() error {
 	return errtag.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
-// unfinished is refusal, and also fails if the owner has signed since without repeating all that was lost. l may be nil.
+// unfinished is like refusal, but also fails if the owner has signed since the restore without repeating every lost change. l may
+// be nil.
 func (l *Loss) unfinished() error {
 	if l == nil {
 		return nil
@@ -110,7 +112,7 @@ func (l *Loss) errorf(format string, args ...any) error {
 		l.id, fmt.Sprintf(format, args...))
 }
 
-// noun names the record's kind in a hint.
+// noun returns the record's kind, "org" or "passport", for use in an error's hint.
 func (l *Loss) noun() string {
 	if l.Before != nil && l.Before.Lineage().Kind == registry.Organisation {
 		return "org"
@@ -118,8 +120,8 @@ func (l *Loss) noun() string {
 	return "passport"
 }
 
-// setAside copies the kept proof of a record and its trust file to proofs/lost, as evidence of what the log of this epoch had.
-func (d Dir) setAside(id registry.ID, epoch uint64) error {
+// setAside copies a record's saved proof and trust file to proofs/lost, as evidence of what that timeline's log contained.
+func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 	bundle, trust := d.ProofFiles(id)
 	if err := durable.MakeDir(d.lostProofs(), 0o700); err != nil {
 		return err
@@ -130,7 +132,7 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 		if err != nil {
 			return err
 		}
-		if err := durable.Replace(d.lostFile(file, epoch), text, 0o600); err != nil {
+		if err := durable.Replace(d.lostFile(file, timelineNumber), text, 0o600); err != nil {
 			return err
 		}
 	}
@@ -139,8 +141,8 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss fails if readers who saw the last proof that the wallet has set aside still reject the record in now, and
-// its owner must sign. It ignores a proof that it cannot read. The error's kind is Conflict.
+// CheckAcceptedLoss checks the record in now against the newest proof in proofs/lost. It fails with kind Conflict if clients that
+// saw that proof will reject the record until its owner signs again. An unreadable proof is ignored.
 func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 	if now.Record(id).History() == nil {
 		return nil
@@ -163,28 +165,28 @@ func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 	return registry.Errorf(registry.Conflict, "resolvers and vaults that saw a lost change still reject %s: %s", id, needs.Owner)
 }
 
-// lastLostEpoch returns the epoch of the newest proof of a record that was set aside, or 0.
+// lastLostTimeline returns the timeline number of the record's newest proof in proofs/lost, or 0.
 func (d Dir) lastLostEpoch(id registry.ID) (last uint64) {
 	bundleFile, _ := d.ProofFiles(id)
-	aside, _ := hostfs.ReadDir(d.lostProofs()) // mostly there is no such directory
+	aside, _ := hostfs.ReadDir(d.lostProofs()) // the directory usually does not exist
 	for _, f := range aside {
 		number, name, _ := strings.Cut(f.Name(), "-")
-		epoch, err := strconv.ParseUint(number, 10, 64)
+		timelineNumber, err := strconv.ParseUint(number, 10, 64)
 		if err == nil && name == filepath.Base(bundleFile) {
-			last = max(last, epoch)
+			last = max(last, timelineNumber)
 		}
 	}
 	return last
 }
 
-// lostProof reads and verifies what setAside has written.
-func (d Dir) lostProof(id registry.ID, epoch uint64) (*proof.Answer, error) {
+// lostProof reads and verifies a proof that setAside saved.
+func (d Dir) lostProof(id registry.ID, timelineNumber uint64) (*proof.Answer, error) {
 	bundleFile, trustFile := d.ProofFiles(id)
-	trust, err := ReadTrust(d.lostFile(trustFile, epoch))
+	trust, err := ReadTrust(d.lostFile(trustFile, timelineNumber))
 	if err != nil {
 		return nil, err
 	}
-	pages, err := hostfs.ReadFile(d.lostFile(bundleFile, epoch))
+	pages, err := hostfs.ReadFile(d.lostFile(bundleFile, timelineNumber))
 	if err != nil {
 		return nil, err
 	}
@@ -195,17 +197,17 @@ func (d Dir) lostProof(id registry.ID, epoch uint64) (*proof.Answer, error) {
 	return proof.VerifyAt(Kept{Proof: bundle}.Home, bundle, trust.Trust, nil, bundle.Seal.Time.Time())
 }
 
-// lostFile returns the path under which a file of a proof is set aside.
-func (d Dir) lostFile(file string, epoch uint64) string {
-	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", epoch, filepath.Base(file)))
+// lostFile returns the path in proofs/lost to which setAside copies file.
+func (d Dir) lostFile(file string, timelineNumber uint64) string {
+	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", timelineNumber, filepath.Base(file)))
 }
 
-// LostOperations returns the operations of a record that the wallet has proofs of, and that present lacks. Their keys may have
-// signed grants. It skips proofs that it cannot read, and does not set Undone. d must not be empty.
+// LostOperations returns a record's operations that appear in the wallet's saved proofs but not in present. Keys that they list
+// may have signed grants. It skips unreadable proofs, and does not set Undone. d must not be empty.
 func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
 	current, _ := d.ProofFiles(id)
 	files := []string{current}
-	aside, _ := hostfs.ReadDir(d.lostProofs()) // mostly there is no such directory
+	aside, _ := hostfs.ReadDir(d.lostProofs()) // the directory usually does not exist
 	for _, f := range aside {
 		if strings.HasSuffix(f.Name(), filepath.Base(current)) {
 			files = append(files, filepath.Join(d.lostProofs(), f.Name()))

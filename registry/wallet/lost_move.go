@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A country that is restored from a backup may lose a finished move, and show the passport as it was before. For
-// example, a passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they
-// have the passport. But xb's proof has a closing that xa's proof lacks, and xa has signed it before the restore.
+// A registry that is restored from a backup may lose a finished move, and show the passport as it was before. For example, a
+// passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they have the
+// passport. But xb's proof includes a closing that xa signed before the restore, and that xa's proof lacks.
 //
-// The holder then signs the transfer in xa again. That second branch of her history only points readers to xb. The wallet keeps
+// The holder then signs the transfer in xa again. That second branch of the history only points clients to xb. The wallet keeps
 // the proof from xb, and ignores the branch.
 
-// lostMove is the error for a passport in a country that has lost its move.
+// lostMove is the error for a registry that has lost a passport's move in a restore.
 type lostMove struct {
 	error
 	to registry.Country
@@ -25,13 +25,13 @@ type lostMove struct {
 
 func (e lostMove) Unwrap() error { return e.error }
 
-// leftBeforeRestore reports whether the country of the proof restored has lost a move, and returns the destination of the move
-// to repeat. abroad is a proof of the same passport from another country. Both proofs are verified, and either may be nil.
+// leftBeforeRestore reports whether the country that issued the proof restored has lost a move, and returns the destination of
+// the move to repeat. abroad is another country's proof of the same passport. Both proofs are verified, and either may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false
 	}
-	if len(restored.Record.Entries) == 0 { // the country does not show the passport any more
+	if len(restored.Record.Entries) == 0 { // the country no longer serves the passport's history
 		return "", false
 	}
 
@@ -41,7 +41,7 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 		return "", false
 	}
 
-	// The first unknown move is lost if it was out of this country, and before a restore. A restore raises the log's epoch.
+	// The first unknown move was lost if it left this country on an earlier timeline, that is, before a restore.
 	closing := abroad.Record.Closings[knownMoves]
 	if closedBy(closing) != restored.Country() || closing.Seal.Epoch >= restored.Seal.Epoch {
 		return "", false
@@ -50,7 +50,7 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 	return lastDestination(abroad, restored.Country()), true
 }
 
-// lastDestination returns where a passport went when it last left the country from. The proof must have such a move.
+// lastDestination returns the destination of a passport's last move out of the country from. b must contain such a move.
 func lastDestination(b *proof.Bundle, from registry.Country) registry.Country {
 	// Follow the moves backwards from the country that has the passport now.
 	to := b.Country()
@@ -63,10 +63,10 @@ func lastDestination(b *proof.Bundle, from registry.Country) registry.Country {
 	return to
 }
 
-// closedBy returns the country that the passport has left in a move.
+// closedBy returns the source country of the move that c proves.
 func closedBy(c proof.Closing) registry.Country { return (&proof.Bundle{Log: c.Log}).Country() }
 
-// checkLostMove returns a lostMove if the kept proof has a move that the registry at c has lost.
+// checkLostMove returns a lostMove error if the saved proof contains a move that c's registry has lost.
 func (t Proved) checkLostMove(c *client.Client) error {
 	to, left := leftBeforeRestore(t.Kept.Proof, t.Bundle)
 	if !left {
@@ -79,8 +79,8 @@ func (t Proved) checkLostMove(c *client.Client) error {
 	return lostMove{errtag.TransferLost.Of(err, c.Base(), to, id), to}
 }
 
-// checkHome checks that c is not the registry of a country that the passport has left. If the kept proof has a move, and c
-// is of another country than that proof, c must prove that the passport has moved there since.
+// checkHome checks that c is not the registry of a country that the passport has left. If the saved proof contains a move and
+// comes from another country than c's, c must prove that the passport has since moved there.
 func (w *Wallet) checkHome(ctx context.Context, c *client.Client, id registry.ID) error {
 	kept, _ := w.Dir.Kept(id) // Prove reports a damaged proof
 	if kept.Proof == nil || len(kept.Proof.Record.Closings) == 0 {

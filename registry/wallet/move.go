@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Transfer returns the draft that begins a move to another country. A stronger key can undo it
-// within the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
+// Transfer returns a draft that begins a move to another country. A stronger key can undo it within the recovery window. After
+// that, complete the move with FetchClosing and Closing.Arrival.
 func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	d := Update(history)
 	d.Act = registry.Transfer
@@ -19,14 +19,14 @@ func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	return d
 }
 
-// Closing is the bundle of a passport that its source has closed. The destination verifies it.
+// Closing is the source registry's bundle for a passport that it has closed for a move. The destination verifies it.
 type Closing struct {
 	Bundle *proof.Bundle
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing with the granted strands that the passport still has. The source is told of
-// no others. fetch is client.Client.Bundle for the passport, and its error is returned.
+// FetchClosing fetches a Closing that includes the private strands in granted. Only those that the passport still lists are
+// revealed to the source. fetch must call client.Client.Bundle for the passport, and its error is returned unchanged.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
 	if err != nil || len(c.Bundle.Record.Entries) == 0 {
@@ -43,8 +43,8 @@ func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof
 	return c, err
 }
 
-// LeaveBehind keeps the providers' statements about these strands from travelling. Each that travels is a
-// leaf right after the arrival, so whoever knows the identifier sees that the passport has one more strand.
+// LeaveBehind removes the providers' statements about these strands from c.Pages. The destination logs each statement as a leaf
+// right after the arrival, which would show anybody who knows the identifier that the passport has one more strand.
 func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	at := bytes.LastIndexByte(bytes.TrimSpace(c.Pages), '\n') + 1
 	last, err := proof.ParseBundle(c.Pages[at:])
@@ -62,8 +62,8 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	return nil
 }
 
-// Arrival signs the statement that goes to the destination with c.Pages. key is in the rotation of the
-// transfer.
+// Arrival signs the arrival statement, which is submitted to the destination with c.Pages. key must be one of the transfer's
+// rotation keys.
 func (c Closing) Arrival(key jws.Signer, source registry.Country, now time.Time) (string, error) {
 	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: source, Seal: registry.DigestOf(c.Bundle.Seal.Root),
 		Iat: now.Unix()}.Sign(key)

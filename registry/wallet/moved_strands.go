@@ -10,13 +10,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fetchClosing fetches the closing with all granted strands: those of this wallet, and those that the source shows to
-// the holder. What does not travel with the arrival never reaches the destination, so a failure that may pass ends the
-// attempt.
+// fetchClosing fetches the closing with all private strands: those saved in this wallet, and those that the source reveals to the
+// holder. A strand omitted from the arrival never reaches the destination, so a temporary error aborts the attempt.
 func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	fetch := func(q proof.Query) (*proof.Bundle, []byte, error) { return m.Source.Bundle(ctx, m.ID, q, true) }
 	bare, err := FetchClosing(nil, fetch)
-	if err != nil || len(bare.Bundle.Record.Entries) == 0 { // it was purged
+	if err != nil || len(bare.Bundle.Record.Entries) == 0 { // the source has purged the history
 		return bare, err
 	}
 
@@ -30,7 +29,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 			len(m.granted), err)
 	default:
 		for _, s := range record.Strands {
-			d, _ := registry.ParseDisclosure(s.Disclosure) // Private has checked it
+			d, _ := registry.ParseDisclosure(s.Disclosure) // already validated by Source.Private
 			if d.Strand.Visibility == registry.Granted && !hasStrand(m.granted, d) {
 				m.granted = append(m.granted, d)
 			}
@@ -40,8 +39,8 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	return FetchClosing(m.granted, fetch)
 }
 
-// choose calls Hide at most once, and only if there are accepted granted strands. A gate accepts none, so a strand that is named
-// here has a provider whom only the holder can ask to accept it again.
+// choose calls m.Hide to set m.Discreet, at most once, and only if some private strands are accepted. Gates never accept private
+// strands, so if such an acceptance is left behind, the holder must ask the provider for a new one.
 func (m *mover) choose(accepted []string) (err error) {
 	if m.Discreet || m.Hide == nil || len(accepted) == 0 {
 		return nil
@@ -51,7 +50,7 @@ func (m *mover) choose(accepted []string) (err error) {
 	return err
 }
 
-// chooseBeforeTransfer calls choose while nothing is signed. If the source does not show the strands, the arrival asks.
+// chooseBeforeTransfer calls choose before anything is signed. If the source does not reveal the strands, arrive calls it later.
 func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Replay, from registry.Country) error {
 	if m.Discreet || m.Hide == nil {
 		return nil
@@ -70,7 +69,7 @@ func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Repl
 	return m.choose(accepted)
 }
 
-// acceptedIn returns the IDs of the granted strands whose providers' statements would travel with closing.
+// acceptedIn returns the IDs of the private strands for which closing includes a provider's statement.
 func (m *mover) acceptedIn(closing Closing) (ids []string) {
 	for _, d := range m.granted {
 		if slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text && p.Last != nil }) {
@@ -84,7 +83,7 @@ func hasStrand(all []registry.Disclosure, d registry.Disclosure) bool {
 	return slices.ContainsFunc(all, func(other registry.Disclosure) bool { return other.Digest == d.Digest })
 }
 
-// sourceOf returns the country in which a history ends, by what its holder has signed.
+// sourceOf returns the country in which a history ends, according to its signed transfers and arrivals.
 func sourceOf(h *proof.History) registry.Country {
 	country := h.ID.Country()
 	to := registry.Country("")
@@ -98,7 +97,7 @@ func sourceOf(h *proof.History) registry.Country {
 	return country
 }
 
-// checkStrands warns of each granted strand that the destination lacks. An earlier run may have brought the passport
+// checkStrands warns about each private strand that the destination lacks, because an earlier run may have moved the passport
 // without it.
 func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 	granted := slices.DeleteFunc(slices.Clone(m.granted), func(d registry.Disclosure) bool {

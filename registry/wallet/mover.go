@@ -16,22 +16,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Move describes the move of a passport to another country.
+// Move holds the parameters of a passport's move to another country.
 type Move struct {
 	ID                  registry.ID
 	To                  registry.Country
 	Key                 jws.Signer     // a rotation key
-	Source, Destination *client.Client // both read with wire.Linearizable
+	Source, Destination *client.Client // both must read with wire.Linearizable
 
-	// Transfer signs and sends the draft of the function Transfer. It is called unless that is done already.
+	// Transfer must sign and send the draft that the function Transfer returns. It is not called if the transfer is already
+	// logged.
 	Transfer func(context.Context) error
 
-	Wait     time.Duration // wait for the end of the recovery window if it is at most so far away
-	Overdue  time.Duration // how long after that end the source may take to close the passport
-	Discreet bool          // see Closing.LeaveBehind
+	Wait     time.Duration // the longest time to wait for the recovery window to end
+	Overdue  time.Duration // how long after the window's end to wait for the source to close the passport
+	Discreet bool          // leave private strands' acceptances behind: see Closing.LeaveBehind
 
-	// Hide is called if Discreet is false and a provider has accepted a granted strand, before that becomes public. It gets the
-	// IDs of those strands, and returns the value for Discreet. If Hide is nil, the acceptances travel.
+	// Hide is called if Discreet is false and a provider has accepted a private strand, before the move makes that public. It
+	// receives the IDs of those strands, and returns the value for Discreet. If Hide is nil, the acceptances move with the
+	// passport.
 	Hide func(strands []string) (bool, error)
 }
 
@@ -41,14 +43,14 @@ type mover struct {
 	granted []registry.Disclosure
 }
 
-// Move takes a move as far as it can go now, and returns the source's answer to the last step. It keeps no
-// state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
-// still be undone; call Move again then. Make sure before that the destination takes passports. Move calls CheckDestination
-// before the transfer is signed.
+// Move advances a move as far as is currently possible, and returns the source's response to the last step. It keeps no state:
+// the two registries determine the next step. While the transfer can still be undone, the error's kind is Unavailable, and the
+// caller should call Move again later. The caller must first make sure that the destination accepts passports. Move calls
+// CheckDestination before the transfer is signed.
 //
 // Move also repeats a finished move that either registry has lost in a restore.
 //
-// Granted strands travel also if another device keeps them: the source shows them to the holder of move.Key.
+// Private strands move even if only another device has saved them, because the source reveals them to the holder of move.Key.
 func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
 	from, err := m.Source.Registry(ctx)
@@ -82,7 +84,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	return result, nil
 }
 
-// leave returns nil once the source has closed the passport.
+// leave signs the transfer if necessary, and waits for the source to close the passport.
 func (m *mover) leave(ctx context.Context, from registry.Country) error {
 	signed := false
 	waiting := false
@@ -135,7 +137,7 @@ func (m *mover) leave(ctx context.Context, from registry.Country) error {
 	}
 }
 
-// arrive brings the passport to the destination, unless it is there. It returns the statement of the arrival.
+// arrive submits the passport to the destination, unless it is already there. It returns the signed arrival statement.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
 	closing, err := m.fetchClosing(ctx)
 	if err == nil {
@@ -161,7 +163,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 	return arrival, nil
 }
 
-// bring submits the arrival. It also returns nil if an earlier run, or another device, has brought the passport.
+// bring submits the arrival. It also succeeds if an earlier run or another device has already done so.
 func (m *mover) bring(ctx context.Context, closing Closing, arrival string) error {
 	_, logged, err := m.fetchOpening(ctx, m.Destination, m.ID)
 	if err != nil {
@@ -172,7 +174,7 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 		return err
 	}
 
-	// A destination with other entries may take the passport, but could never prove it.
+	// Do not submit if the destination's entries differ from the history: it might accept the passport, but could never prove it.
 	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)
@@ -190,8 +192,8 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 	return err
 }
 
-// keepArrival keeps the destination's proof. A wallet that has taken the source's word for its key now takes the
-// destination's too.
+// keepArrival saves the destination's proof. A wallet that trusted the source's key on first use does the same for the
+// destination's.
 func (m *mover) keepArrival(ctx context.Context) error {
 	if m.Dir == "" {
 		return nil

@@ -16,41 +16,38 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Outbox is a file that holds a signed object from before it is sent until its answer has been shown. The
-// answer may get lost, or the program may be killed. Without the file, nobody would then know whether the
-// registry has the object, or what identifier a new record has. A registry takes an object only once, so it
-// is always safe to send it again.
+// Outbox is a file that holds a signed object from before it is sent until the response has been shown to the user. If the
+// response is lost or the program is killed, the file is the only way to learn whether the registry has the object, or what
+// identifier a new record has. Submission is idempotent, so it is always safe to resend the object.
 //
-// A lock on the file makes programs that need the same outbox wait for each other.
+// A file lock serialises the programs that use the same outbox.
 type Outbox struct {
 	path   string
 	file   *os.File
 	letter Letter // the zero Letter if the outbox is empty
 }
 
-// Letter is a signed object that is not confirmed yet.
+// Letter is a signed operation or statement that the registry has not confirmed yet.
 type Letter struct {
-	Command string          `json:"command"` // what made it, for people: the command line as it was typed
-	Same    string          `json:"same"`    // equal if the same command is typed again
+	Command string          `json:"command"` // the command line that created it, for display
+	Same    string          `json:"same"`    // a fingerprint that matches when the same command is run again
 	ID      registry.ID     `json:"id"`      // the record that the object creates or changes
-	Op      registry.OpID   `json:"op"`      // the name of the object
+	Op      registry.OpID   `json:"op"`      // the object's ID
 	Strand  registry.Digest `json:"strand,omitzero"`
-	Object  string          `json:"object"` // in the form in which it is sent
+	Object  string          `json:"object"` // the signed text, exactly as it is sent
 }
 
 // IsStatement reports whether the object is a statement, and not an operation.
 func (l Letter) IsStatement() bool { return !strings.HasSuffix(l.Object, "~") }
 
-// maxOutbox is the most that is read of an outbox, in bytes. It holds an object and the command line that
-// made it.
+// maxOutbox limits how many bytes of an outbox are read. An outbox holds one object and its command line.
 const maxOutbox = 1 << 20
 
-// outboxPoll is the pause between two tries to lock an outbox.
+// outboxPoll is the interval between attempts to lock an outbox.
 const outboxPoll = 20 * time.Millisecond
 
-// OpenOutbox opens the outbox at path, or makes an empty one. While another process uses the outbox,
-// OpenOutbox waits, at most until ctx is done. Before it waits, it calls waits once. The caller must call
-// Close.
+// OpenOutbox opens and locks the outbox at path, creating it if necessary. If another process holds the lock, OpenOutbox calls
+// waits once, and blocks until the lock is free or ctx is done. The caller must call Close.
 func OpenOutbox(ctx context.Context, path string, waits func()) (*Outbox, error) {
 	b := &Outbox{path: path}
 	if err := b.open(ctx, waits); err != nil {
@@ -60,7 +57,7 @@ func OpenOutbox(ctx context.Context, path string, waits func()) (*Outbox, error)
 	if err != nil {
 		return nil, errors.Join(err, b.file.Close())
 	}
-	if json.Unmarshal(text, &b.letter) != nil { // half written, so it was never sent
+	if json.Unmarshal(text, &b.letter) != nil { // a partly written letter was never sent
 		b.Empty()
 	}
 	return b, nil
@@ -104,13 +101,13 @@ func isAt(f *os.File, path string) bool {
 	return err == nil && os.SameFile(mine, there)
 }
 
-// Path returns the outbox's file.
+// Path returns the path of the outbox file.
 func (b *Outbox) Path() string { return b.path }
 
-// Letter returns what the outbox holds. ok is false if it is empty.
+// Letter returns the pending letter. ok is false if the outbox is empty.
 func (b *Outbox) Letter() (l Letter, ok bool) { return b.letter, b.letter.Object != "" }
 
-// Put writes l to disk, so that it survives a crash. Send the object afterwards.
+// Put durably writes l to the outbox. Call it before sending the object.
 func (b *Outbox) Put(l Letter) error {
 	l.Command = strings.ToValidUTF8(l.Command, "\uFFFD") // file names need not be UTF-8
 	text, err := json.Marshal(l, json.Deterministic(true))
@@ -135,11 +132,11 @@ func (b *Outbox) Put(l Letter) error {
 	return nil
 }
 
-// Empty takes the letter out of the outbox; Close then deletes the file. Call Empty when the registry has
-// answered, or will never accept the object.
+// Empty discards the letter, so that Close deletes the file. Call it once the registry has responded, or will never accept the
+// object.
 func (b *Outbox) Empty() { b.letter = Letter{} }
 
-// Close releases the outbox. It deletes the file unless it holds a letter.
+// Close unlocks the outbox, and deletes the file unless it holds a letter.
 func (b *Outbox) Close() error {
 	if _, full := b.Letter(); !full {
 		return removeLocked(b.file)

@@ -19,19 +19,18 @@ import (
 // TrustFile returns the path of the trust file that the owner may put into the wallet. d must not be empty.
 func (d Dir) TrustFile() string { return filepath.Join(string(d), "trust.txt") }
 
-// ProofFiles returns the paths of the kept proof of a record, and of the trust file that it was verified by.
-// d must not be empty.
+// ProofFiles returns the paths of a record's saved proof, and of the trust file that verified it. d must not be empty.
 func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
 	base := filepath.Join(string(d), "proofs", string(id.Create()))
 	return base + ".json", base + ".trust.txt"
 }
 
-// Kept is what a wallet knows of a record.
+// Kept is a wallet's saved state for one record: its latest proof, and the operations noted since.
 type Kept struct {
-	Proof *proof.Bundle // the last one, with the whole history; nil if there is none
+	Proof *proof.Bundle // the latest proof, with the whole history; nil if there is none
 
-	// Since has later operations that the registry has acknowledged or proved: the wallet's own with their
-	// act, and those of others with "". Without Proof, it is only left over, and says nothing.
+	// Since holds the operations that the registry has acknowledged or proved after Proof. The value is the act for the wallet's
+	// own operations, and "" for others. If Proof is nil, Since is stale and meaningless.
 	Since map[registry.OpID]registry.Act
 
 	signed map[registry.OpID]bool // see NoteSigned
@@ -45,8 +44,8 @@ func (d Dir) signed(id registry.ID) string {
 	return filepath.Join(string(d), "proofs", string(id.Create())+".signed")
 }
 
-// NoteSigned notes an operation that this wallet has signed for somebody else to send. It is then no news if it appears, and no
-// loss if it never does. NoteSigned does nothing if the wallet keeps no proof of the record.
+// NoteSigned records an operation that this wallet has signed for somebody else to send. The operation then is not reported as
+// News if it appears, nor as a Loss if it never does. NoteSigned does nothing if the wallet has no saved proof of the record.
 func (d Dir) NoteSigned(op *registry.Operation) error {
 	path, _ := d.ProofFiles(op.ID)
 	if _, err := os.Stat(path); d == "" || err != nil {
@@ -59,12 +58,12 @@ func (d Dir) NoteSigned(op *registry.Operation) error {
 	return durable.Replace(filepath.Join(d.signed(op.ID), string(op.Name)), nil, 0o600)
 }
 
-// NoteMade notes an operation of this wallet that the registry has acknowledged. It does nothing if the
-// wallet keeps no proof of the record.
+// NoteMade records that the registry has acknowledged one of this wallet's operations. It does nothing if the wallet has no saved
+// proof of the record.
 func (d Dir) NoteMade(op *registry.Operation) error { return d.note(op, op.Act) }
 
-// NoteSeen notes a proved operation that somebody else has made. It stays news, and no later bundle may lack
-// it.
+// NoteSeen records a proved operation that somebody else has made. It is still reported as News, and every later bundle must
+// include it.
 func (d Dir) NoteSeen(op *registry.Operation) error { return d.note(op, "") }
 
 func (d Dir) note(op *registry.Operation, own registry.Act) error {
@@ -86,11 +85,11 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	return nil
 }
 
-// Kept returns what the wallet knows of a record. Call it before a bundle is fetched for Compare: another
-// process may write meanwhile. The error's kind is Invalid for a damaged proof.
+// Kept loads the wallet's saved state for a record. Call it before fetching the bundle for Compare, because another process may
+// save a newer proof in between. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act), signed: make(map[registry.OpID]bool)}
-	signed, _ := hostfs.ReadDir(d.signed(id)) // mostly there is no such directory
+	signed, _ := hostfs.ReadDir(d.signed(id)) // the directory usually does not exist
 	for _, note := range signed {
 		k.signed[registry.OpID(note.Name())] = true
 	}
@@ -123,9 +122,8 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	return k, nil
 }
 
-// KeepProof keeps the pages of a verified bundle in the place of what the wallet knew before, and the trust
-// file that the bundle was verified by. Call Kept.Review first: if the two disagree, the old proof is
-// evidence.
+// KeepProof replaces the saved state before with the pages of a verified bundle, and the trust file that verified it. Call
+// Kept.Review first: if the two proofs disagree, the old one is evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
@@ -146,7 +144,8 @@ func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	return nil
 }
 
-// Home is a registry.Home that knows where the record of the kept proof lives.
+// Home implements registry.Home. It returns the saved proof's country for that record, and the country in the identifier for any
+// other.
 func (k Kept) Home(id registry.ID) registry.Country {
 	if k.Proof != nil && k.Proof.Record.ID == id {
 		return k.Proof.Country()
@@ -154,8 +153,8 @@ func (k Kept) Home(id registry.ID) registry.Country {
 	return id.Country()
 }
 
-// CheckHistory refuses a history that lacks the last operation of the kept proof. Whoever signs on top of
-// such a history has signed two branches. The error's kind is Unverifiable.
+// CheckHistory rejects a history that lacks the saved proof's last operation, because signing on top of it would fork the record.
+// The error's kind is Unverifiable.
 func (k Kept) CheckHistory(history *registry.Replay) error {
 	if k.Proof == nil {
 		return nil
@@ -164,7 +163,7 @@ func (k Kept) CheckHistory(history *registry.Replay) error {
 	for _, e := range slices.Backward(k.Proof.Record.Entries) {
 		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
 		if err != nil {
-			continue // a status
+			continue // skip statements, such as a status
 		}
 		if all := history.Operations(); op.Seq >= uint64(len(all)) || all[op.Seq].Operation.Name != op.Name {
 			return registry.Errorf(registry.Unverifiable, "the history of %s lacks operation %s, which the registry has proved before", op.ID, op.Name)
@@ -174,7 +173,7 @@ func (k Kept) CheckHistory(history *registry.Replay) error {
 	return nil
 }
 
-// missesNoted reports whether a history lacks an operation of Since.
+// missesNoted reports whether history lacks any operation in k.Since.
 func (k Kept) missesNoted(history *registry.Replay) bool {
 	missing := maps.Clone(k.Since)
 	for _, o := range history.Operations() {
@@ -183,20 +182,20 @@ func (k Kept) missesNoted(history *registry.Replay) bool {
 	return k.Proof != nil && len(missing) > 0
 }
 
-// madeErasure reports whether this wallet has erased the record since the kept proof.
+// madeErasure reports whether this wallet has erased the record since the saved proof.
 func (k Kept) madeErasure() bool {
 	return slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
 }
 
-// News are the changes of a record that a wallet has neither made nor seen.
+// News lists the changes to a record that this wallet did not make, and that its saved proof lacks.
 type News struct {
-	Operations []registry.Accepted // that still stand
+	Operations []registry.Accepted // excluding undone ones
 	Erasure    bool
 }
 
-// Review compares what the wallet knows with today's bundle, and with what Verify has proved of its record.
-// Without a kept proof there are no news. The error's kind is Unverifiable if the registry has lost or
-// rewritten anything that it proved or acknowledged.
+// Review compares the saved state with a new bundle and its verified record, and returns the changes made elsewhere. Without a
+// saved proof, it returns none. The error's kind is Unverifiable if the registry has lost or rewritten anything that it proved or
+// acknowledged.
 func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err error) {
 	if k.Proof == nil {
 		return news, nil
@@ -223,7 +222,8 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 	return news, nil
 }
 
-// unknownIn returns the operations that stand in a history, and that the wallet has not signed, made or kept. history may be nil.
+// unknownIn returns the operations in history that are not undone, and that the wallet has not signed, sent or saved. history may
+// be nil.
 func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) {
 	known := make(map[string]bool)
 	for _, e := range k.Proof.Record.Entries {
@@ -238,7 +238,7 @@ func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) 
 	return unknown
 }
 
-// Compare compares a verified proof of a record with a later one. Both have the whole history. The
+// Compare checks that a record's new proof extends its saved proof. Both must be verified and include the whole history. The
 // error's kind is Unverifiable if the registry has lost or rewritten an entry.
 func Compare(kept, today *proof.Bundle) error {
 	id := today.Record.ID
@@ -250,7 +250,7 @@ func Compare(kept, today *proof.Bundle) error {
 	switch {
 	case err != nil:
 		return err
-	case now.Count < before.Count && kept.Country() == today.Country(): // after a move, the entries are compared
+	case now.Count < before.Count && kept.Country() == today.Country(): // counts from different countries are not comparable
 		return registry.Errorf(registry.Unverifiable, "the record %s has %d entries in the log, and %d were proved before: "+
 			"either the registry has lost data, or it hides a change", id, now.Count, before.Count)
 	case now == before:

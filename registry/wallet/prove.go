@@ -16,32 +16,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Proved is a verified proof of a record that extends the kept one.
+// Proved is a record's verified proof, together with the result of comparing it with the saved proof.
 type Proved struct {
 	Bundle *proof.Bundle
 	Answer *proof.Answer
-	Kept   Kept // what the wallet knew before
+	Kept   Kept // the wallet's saved state before this proof
 	News   News
 
-	// Loss is set if a restore of the registry has lost a part of Kept. Until that is signed again, Prove also returns an error.
+	// Loss is set if the registry has lost some of Kept's changes in a restore. Until they are signed again, Prove also returns
+	// an error.
 	Loss *Loss
 
-	// Untimely says why the proof is too old or too new by this machine's clock. Accept and KeepKnown refuse such a proof.
+	// Untimely is set if the proof is too old or too new according to this machine's clock. Accept and KeepKnown reject such a
+	// proof.
 	Untimely error
 
 	pages []byte
 	trust Trusted
 }
 
-// Accept keeps a proof in the place of the earlier one. Its news count as known from then on. After a Loss, the
-// earlier proof stays in the directory proofs/lost.
+// Accept saves a proof in place of the previous one, which acknowledges its News. After a Loss, the previous proof is preserved
+// in the directory proofs/lost.
 func (w *Wallet) Accept(t Proved) error {
 	w.sayNews(t)
 	return w.keep(t)
 }
 
-// KeepKnown keeps a proof unless it has news. Then the old proof stays, so that each check tells of them again,
-// and the error's kind is Conflict, or Gone for an erasure. It is Unverifiable while a Loss is not repaired.
+// KeepKnown saves a proof only if it has no News. Otherwise the old proof stays, so that every check reports the News again, and
+// the error's kind is Conflict, or Gone for an erasure. The kind is Unverifiable until a Loss is repaired.
 func (w *Wallet) KeepKnown(t Proved) error {
 	if err := t.Loss.unfinished(); err != nil {
 		w.sayNews(t)
@@ -103,15 +105,15 @@ func (w *Wallet) sayNews(t Proved) {
 	}
 }
 
-// Prove fetches and verifies the proof of a record, and compares it with the one that the wallet keeps.
-// It keeps nothing but notes of the news: call Accept or KeepKnown. The error's kind is Unverifiable if the
-// registry has lost or rewritten anything, and Misdirected if the record lives in another country.
+// Prove fetches and verifies a record's proof, and compares it with the saved one. It notes the operations in News, but does not
+// save the proof: call Accept or KeepKnown for that. The error's kind is Unverifiable if the registry has lost or rewritten
+// anything, and Misdirected if the record lives in another country.
 func (w *Wallet) Prove(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
 	return w.prove(ctx, c, id)
 }
 
-// ProveAnyAge is Prove for revoking a grant, which is safe on old facts. It also returns a proof that fails only on its age,
-// with Untimely set. Nothing of such a proof is kept. Untimely can also be set beside the error of a later check.
+// ProveAnyAge is like Prove, but also returns a proof whose only fault is its age, with Untimely set. Use it to revoke a grant,
+// which is safe on stale data. Nothing from such a proof is saved. Untimely may be set even if a later check returns an error.
 func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, nil)
 	if err != nil {
@@ -120,7 +122,7 @@ func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.
 	return w.review(ctx, c, id, t)
 }
 
-// prove is Prove. For believed, see trustFor.
+// prove implements Prove. believed lists registries whose keys are trusted on first use: see trustFor.
 func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, believed)
 	if err != nil {
@@ -133,7 +135,7 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 	return w.review(ctx, c, id, t)
 }
 
-// fetchProof fetches and verifies a proof. If only its age is wrong, that is no error, and Untimely is set.
+// fetchProof fetches and verifies a proof. If only its age is wrong, fetchProof sets Untimely instead of returning an error.
 func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.ID, believed []*client.Client) (t Proved, err error) {
 	if w.Dir != "" {
 		if t.Kept, err = w.Dir.Kept(id); err != nil {
@@ -147,7 +149,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	t.trust, err = w.trustFor(ctx, c, t.Bundle, believed)
 	clocks := skew.Read(w.now(), c)
 	if err != nil {
-		return t, clocks.Explain(err, "registry") // a root zone has dates too
+		return t, clocks.Explain(err, "registry") // a wrong clock can also invalidate the root zone
 	}
 
 	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, clocks.Local)
@@ -164,7 +166,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	return t, nil
 }
 
-// review compares a verified proof with the kept one, and sets its News.
+// review compares a verified proof with the saved one, and sets its News and Loss.
 func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
 		return t, errtag.Emigrated.Of(&registry.Error{Kind: registry.Misdirected, Country: to,
@@ -173,7 +175,7 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 	if err := t.checkLostMove(c); err != nil {
 		return t, err
 	}
-	if _, left := leftBeforeRestore(t.Bundle, t.Kept.Proof); left { // the kept proof is from a country that had lost the move
+	if _, left := leftBeforeRestore(t.Bundle, t.Kept.Proof); left { // the saved proof is from a country that had lost the move
 		t.News = News{Operations: t.Kept.unknownIn(t.Answer.Record(id).History())}
 		return t, nil
 	}
@@ -195,12 +197,12 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 	}
 
 	for _, o := range t.News.Operations {
-		_ = w.Dir.NoteSeen(o.Operation) // a full disk must not keep the news from the user
+		_ = w.Dir.NoteSeen(o.Operation) // a full disk must not hide the change from the user
 	}
 	return t, w.withEvidence(id, err)
 }
 
-// withEvidence adds to an error of kind Unverifiable where the kept proof is, and how to go on.
+// withEvidence extends an error of kind Unverifiable with the path of the saved proof, and advice on how to continue.
 func (w *Wallet) withEvidence(id registry.ID, err error) error {
 	if !errors.Is(err, registry.Unverifiable) {
 		return err
@@ -210,13 +212,13 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		"move that file away", err, file), id)
 }
 
-// History fetches and verifies the history of a record, on which an operation is to be signed. The history
-// must have what the wallet has seen proved: the error's kind is Unverifiable if it does not, unless a restore has lost
-// that, and the owner has signed since.
+// History fetches and verifies a record's history, in preparation for signing an operation. The history must include every
+// operation that the wallet has seen proved. If it does not, the error's kind is Unverifiable, unless a restore lost those
+// operations and the owner has signed since.
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {
-		kept, _ = w.Dir.Kept(id) // a damaged proof must not stand in the way of a recovery; keepProof reports it
+		kept, _ = w.Dir.Kept(id) // a damaged proof must not block a recovery; keepProof reports it
 	}
 	history, _, err := c.Replay(ctx, id)
 	if err != nil {
@@ -229,7 +231,7 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 
 	t, err := w.Prove(ctx, c, id)
 	switch {
-	case errors.Is(err, errtag.ProofUntrusted): // as after a restore, with the old trust file
+	case errors.Is(err, errtag.ProofUntrusted): // for example, an old trust file after a restore
 		return history, errors.Join(lacking, err)
 	case errors.Is(err, errtag.TransferLost), errors.Is(err, errtag.Emigrated):
 		return history, err
@@ -241,8 +243,8 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 	return history, Kept{Proof: t.Bundle}.CheckHistory(history)
 }
 
-// checkConsistency checks that the log has only grown since the kept proof. After a restore there is another log,
-// which cannot be compared.
+// checkConsistency checks that the log has only grown since the saved proof. It skips the check after a restore, which starts a
+// new log.
 func (t Proved) checkConsistency(ctx context.Context, c *client.Client) error {
 	older, err := t.Kept.Proof.Checkpoint()
 	if err != nil || older.Origin != t.Answer.Origin {
@@ -251,8 +253,8 @@ func (t Proved) checkConsistency(ctx context.Context, c *client.Client) error {
 	return c.CheckConsistency(ctx, older, t.Answer.Checkpoint)
 }
 
-// keepProof waits until an accepted operation is published, and keeps its proof in the wallet directory. The
-// operation holds whatever happens here. So a failure is only reported.
+// keepProof waits until an accepted operation is published, and saves its proof in the wallet directory. The operation has
+// already taken effect, so a failure is only reported to the user.
 func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	if w.Dir == "" || l.IsStatement() {
 		return
@@ -262,7 +264,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	if err == nil {
 		err = w.checkHome(ctx, c, op.ID)
 	}
-	if errors.Is(err, errtag.TransferLost) || errors.Is(err, errtag.Emigrated) { // the kept history does not get this operation
+	if errors.Is(err, errtag.TransferLost) || errors.Is(err, errtag.Emigrated) { // the operation is not part of the saved history
 		return
 	}
 
@@ -292,7 +294,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 }
 
 func (w *Wallet) proveWrite(ctx context.Context, c *client.Client, op *registry.Operation) error {
-	if who, err := c.Registry(ctx); err != nil || who.CheckpointKey == "" { // then it is no use to wait
+	if who, err := c.Registry(ctx); err != nil || who.CheckpointKey == "" { // without a log, no proof will ever come
 		return cmp.Or(err, client.ErrNoLog)
 	}
 

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Recover returns the draft that undoes an operation and everything after it. Its Record is a copy of the
-// record that was in force before. If a key was stolen, replace it there: see [RestoredSigners].
-// The error's kind is Forbidden if undo is not an operation that stands.
+// Recover returns a draft that undoes an operation and all later ones. Its Record is a copy of the record before that operation.
+// If a key was stolen, replace it in that Record: see [RestoredSigners]. The error's kind is Forbidden if undo is not an
+// operation that is in effect.
 func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 	for _, s := range history.Lineage().Stack {
 		if s.Op != undo {
@@ -30,8 +30,8 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 		"or can no longer be undone", undo)
 }
 
-// RestoredSigners returns the rotation keys of d's record that have signed an operation which d undoes. If that was a theft,
-// the thief can change the record again.
+// RestoredSigners returns the rotation keys in d's record that signed an operation which d undoes. If such a key was stolen and
+// stays in the record, the thief can change the record again.
 func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey) {
 	undone := false
 	for _, s := range history.Lineage().Stack {

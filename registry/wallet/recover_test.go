@@ -52,7 +52,7 @@ func TestUndoableOperations(t *testing.T) {
 		signers []jws.PrivateKey
 		by      jws.PrivateKey
 		now     registry.Millis
-		last    int // so many of the last operations can be undone
+		last    int // how many of the latest operations can be undone
 	}{
 		{name: "the only one", signers: []jws.PrivateKey{daily}, by: safe, now: soon, last: 1},
 		{name: "several", signers: []jws.PrivateKey{daily, daily}, by: safe, now: soon, last: 2},

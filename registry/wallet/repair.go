@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Repairable reports whether Repair has something to sign. It has not if the wallet lacks a lost operation: signing the others
-// could make readers accept a key which that one has removed.
+// Repairable reports whether Repair has something to sign. It is false if the wallet lacks a copy of any lost operation, because
+// repeating only the others could make clients accept a key that the missing operation removed.
 func (l *Loss) Repairable() bool {
 	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
 		return false
@@ -19,13 +19,13 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if readers who saw
-// the lost changes do not accept it: those changes may be a thief's, so a repair must not bring their keys back.
+// ownerHasSigned reports whether the owner has changed the record since the restore. That includes a recovery which clients that
+// saw the lost changes reject: those changes may be a thief's, so a repair must not bring their keys back.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
-// recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery lists a new
-// device. Either this wallet has sent it or, failing that, the backup's first key has signed it and readers accept that. A later
-// record's order does not count, because a stolen key can put itself first.
+// recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
+// operation that lists a new device's key. Either this wallet sent it or, failing that, the backup's strongest key signed it and
+// clients accept it. A key's rank in a later record is not enough, because a stolen key can rank itself first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -57,7 +57,7 @@ func (l *Loss) recoveryKey() (key jws.Multikey) {
 	return key
 }
 
-// backup returns the last record before the lost operations.
+// backup returns the record as the restored backup has it: the last version before the lost operations.
 func (l *Loss) backup() (last *registry.Record) {
 	for _, o := range l.Before.Operations()[:l.Operations[0].Operation.Seq] {
 		if o.Operation.Record != nil {
@@ -67,11 +67,11 @@ func (l *Loss) backup() (last *registry.Record) {
 	return last
 }
 
-// Repair returns the next operation that brings the lost changes back, and the time to sign it with. Send it, prove the record
-// again, and repeat that while the new Loss is Repairable: a lost deactivation or move may take two operations.
+// Repair returns the next operation needed to restore the lost changes, and the iat to sign it with. Send it, prove the record
+// again, and repeat while the new Loss is Repairable: a lost deactivation or move may take two operations.
 //
-// If it can, the operation undoes what others have signed since the restore. The error's kind is Forbidden if another key
-// must sign.
+// If possible, the operation also undoes changes that others have signed since the restore. The error's kind is Forbidden if
+// another key must sign.
 func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, err error) {
 	if !l.Repairable() {
 		return nil, now, registry.Errorf(registry.Conflict, "this wallet has nothing to sign again in %s", l.id)
@@ -100,7 +100,7 @@ func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, e
 		d.Record = wanted
 	}
 
-	// Readers take only an operation that is dated after the lost ones, whose signer's clock may have been ahead.
+	// Clients only accept a repair that is dated after the lost operations, whose signer's clock may have been ahead.
 	latest := now.Unix()
 	for _, o := range l.Before.Operations() {
 		latest = max(latest, o.Operation.Iat+1)
@@ -117,9 +117,9 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 		"or a key that can undo its last changes", l.Now.InForce().Rotation))
 }
 
-// firstUnwanted returns the first operation that key can undo and that the owner had undone, or has not seen. It may be "".
+// firstUnwanted returns the oldest operation that key can undo and that the owner had either undone or never seen, or "".
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
-	if l.ownerHasSigned() { // and has decided about them
+	if l.ownerHasSigned() { // the owner has already decided about those operations
 		return "", nil
 	}
 
@@ -134,9 +134,9 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 	return "", err
 }
 
-// wanted returns the record that the repair ends with. That is the kept one, unless the owner has signed since, as in a recovery
-// with new keys. Today's record then only loses the keys that the lost operations removed, and gets their changes of strands.
-// It keeps the key that signed the recovery, which may be the only sheet.
+// wanted returns the record that the repair should produce. That is the saved record, unless the owner has signed since the
+// restore, for example to recover with new keys. It is then the current record, minus the keys that the lost operations removed,
+// plus their strand changes. The key that signed the recovery is never removed, since it may be the only recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
 	if !l.ownerHasSigned() {
@@ -164,7 +164,7 @@ func (l *Loss) wanted() *registry.Record {
 	return r
 }
 
-// end returns the draft that repeats a lost deactivation or move, or nil.
+// end returns a draft that repeats a lost deactivation or move, or nil if none is needed.
 func (l *Loss) end() *Draft {
 	before := l.Before.Lineage()
 	switch now := l.Now.Lineage(); {
@@ -178,7 +178,7 @@ func (l *Loss) end() *Draft {
 	return nil
 }
 
-// disclosures returns the known strands among some digests. The others are decoys.
+// disclosures returns the disclosures of the known strands among digests. The remaining digests are decoys.
 func (l *Loss) disclosures(digests []registry.Digest) (found []registry.Disclosure) {
 	for _, digest := range digests {
 		if i := slices.IndexFunc(l.strands, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 {

@@ -12,20 +12,20 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// Submission is one signed object for Send.
+// Submission tells Send how to sign, submit and store one operation or statement.
 type Submission struct {
-	// Sign signs the object with this time. It is called again if the object has become too old.
+	// Sign signs the object with the given iat. It is called again if the object has become too old.
 	Sign func(ctx context.Context, iat time.Time) (Letter, error)
 
 	// Submit sends the object. Default: client.Client.Submit.
 	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
 
-	// Outbox keeps the object while it is not answered. If it is nil, nothing is kept.
+	// Outbox stores the object until the registry responds. If it is nil, nothing is stored.
 	Outbox *Outbox
 }
 
-// Unanswered is the error of a submission whose outcome is unknown: the registry may have taken it. Send with
-// the same outbox finds out.
+// Unanswered is the error for a submission whose outcome is unknown: the registry may have accepted it. Call Send with the same
+// outbox to find out.
 type Unanswered struct {
 	Cause  error
 	Letter Letter
@@ -34,7 +34,7 @@ type Unanswered struct {
 func (u Unanswered) Error() string { return u.Cause.Error() }
 func (u Unanswered) Unwrap() error { return u.Cause }
 
-// mayBeTaken returns an Unanswered whose cause is "outcome-unknown", also for a caller that looks at the registry.Error in it.
+// mayBeTaken wraps err in an Unanswered with the cause "outcome-unknown". It also sets that cause on a wrapped registry.Error.
 func mayBeTaken(err error, l Letter) Unanswered {
 	if e, ok := errors.AsType[*registry.Error](err); ok {
 		e.Cause = cause.OutcomeUnknown
@@ -42,16 +42,15 @@ func mayBeTaken(err error, l Letter) Unanswered {
 	return Unanswered{cause.OutcomeUnknown.Attach(err), l}
 }
 
-// Send signs an object, keeps its granted strands, puts it into the outbox, and submits it. After an
-// operation it waits for the proof, and keeps it. c should read with wire.Linearizable.
+// Send signs an object, saves its private strands, writes it to the outbox, and submits it. For an operation, it then waits for
+// the proof and saves that. c should read with wire.Linearizable.
 //
-// If the outbox holds an object already, Send submits that one. This is safe, because a registry takes an
-// object only once. If the registry refuses the old object for good, it has never taken it. The usual reason
-// is that the object is too old. Send then signs a new one. It also does so for a statement that the registry
-// has taken, and that a newer one may have replaced.
+// If the outbox already holds an object, Send resubmits that one, which is safe because submission is idempotent. If the registry
+// definitively rejects the old object, usually for its age, it was never accepted, and Send signs a new one. Send also signs a
+// statement again if the registry has accepted it, but a newer one may have replaced it.
 //
-// After a success the object is still in the outbox: empty it once the result is safe. The error is Unanswered
-// if the outcome is unknown.
+// After a success, the object is still in the outbox: call Outbox.Empty once the result is safely recorded. The error is
+// Unanswered if the outcome is unknown.
 func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Letter, client.Result, error) {
 	if s.Submit == nil {
 		s.Submit = (*client.Client).Submit
@@ -84,7 +83,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case ctx.Err() != nil:
 			return l, result, mayBeTaken(registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l)
 		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again):
-			if again || result.Op != "" { // otherwise the client knows whether one of its tries may have been stored
+			if again || result.Op != "" { // otherwise the client has already set the cause if an attempt may have been stored
 				return l, result, mayBeTaken(err, l)
 			}
 			return l, result, Unanswered{err, l}
@@ -106,8 +105,8 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 	}
 }
 
-// prepare returns the object to send, once all that must outlive a crash is on disk. again is true if the
-// outbox held it before.
+// prepare returns the object to send, after saving everything that must survive a crash. again is true if the outbox already held
+// the object.
 func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter, again bool, err error) {
 	l, again = s.Outbox.Letter()
 	if again {
@@ -125,7 +124,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		return l, false, err
 	}
 
-	if s.Outbox.file == nil { // after a crash, only this line says what to look for
+	if s.Outbox.file == nil { // without an outbox, this message is the only trace of the change after a crash
 		w.say("%s: sending the change %s", l.ID, l.Op)
 		return l, false, nil
 	}
@@ -135,8 +134,8 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 	return s.Outbox.letter, false, nil
 }
 
-// keepStrands keeps the disclosures of l's granted strands. That comes before l is sent: if the answer gets
-// lost, the registry may have the strands all the same.
+// keepStrands saves the disclosures of l's private strands. It runs before l is sent, because the registry may store the strands
+// even if its response is lost.
 func (w *Wallet) keepStrands(l Letter) error {
 	if l.IsStatement() {
 		return nil
@@ -161,9 +160,8 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// later returns a later second than iat. If the clock has not reached it, later waits for at most a second.
-// An object that is signed twice in the same second could be identical. A statement that is dated ahead of
-// the clock would make the registry refuse the next one as older.
+// later returns a Unix time after iat, and waits up to a second for the clock to reach it. An object signed twice in the same
+// second could be identical, and a statement dated in the future would make the registry reject the next one as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
 		timeutil.Sleep(ctx, min(ahead, time.Second))
@@ -171,16 +169,16 @@ func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	return max(w.now().Unix(), iat+1)
 }
 
-// stillHolds checks an object that the registry took before, perhaps days ago. The error's kind is Conflict
-// if the object is an operation that was undone since, or a statement that a newer one may have replaced.
+// stillHolds checks that an object which the registry accepted earlier, perhaps days ago, is still in effect. The error's kind is
+// Conflict for an operation that has been undone, or a statement that a newer one may have replaced.
 func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, taken client.Result) error {
 	outdated := func(why string) error {
 		return registry.Errorf(registry.Conflict, "the registry already accepted %s, and %s", l.Op, why)
 	}
 
 	if l.IsStatement() {
-		// A record does not show whether the provider of a granted strand accepts it. So the record's
-		// position never matches, and the statement is always signed again.
+		// A record does not show acceptances of private strands. For those, the position never matches, so the statement is
+		// always signed again.
 		record, err := c.Record(ctx, l.ID)
 		if err == nil && record.Position != taken.Position {
 			err = outdated("a newer statement may have replaced it since")
@@ -207,14 +205,13 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	return nil
 }
 
-// isFinal reports whether err proves that the registry has not taken an object. Two kinds of error prove this
-// only if the object was not sent before.
+// isFinal reports whether err proves that the registry has not accepted an object. Two kinds of error prove this only if the
+// object was not sent before.
 //
-// Misdirected comes from the registry of another country. The right registry may have taken the object at an
-// earlier try.
+// Misdirected comes from another country's registry. The right registry may have accepted an earlier attempt.
 //
-// Quota may come from a limit on this client's address. The registry then has not looked whether it took the
-// object at an earlier try.
+// Quota may come from a rate limit on this client's address. The registry then has not checked whether it accepted an earlier
+// attempt.
 func isFinal(err error, sentBefore bool) bool {
 	switch registry.KindOf(err) {
 	case registry.Invalid, registry.TooLarge, registry.Unauthorised, registry.Forbidden, registry.BadSignature,

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// An earlier run may have stored what the outbox holds, whatever this run is told.
+// When Send resubmits an object from the outbox, an earlier attempt may have succeeded, whatever error this attempt gets.
 func TestResentObjectHasUnknownOutcome(t *testing.T) {
 	outbox, err := OpenOutbox(t.Context(), filepath.Join(t.TempDir(), "outbox"), func() {})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// hasModes is true where the mode of a file says who can read it.
+// hasModes is true on systems where a file's mode determines who can read it.
 const hasModes = true
 
 // tryLock locks f until it is closed. locked is false if another process holds the lock.
@@ -22,7 +22,7 @@ func tryLock(f *os.File) (locked bool, err error) {
 	return err == nil, err
 }
 
-// removeLocked deletes and closes a locked file. Nobody gets the lock while the file has its content.
+// removeLocked deletes a locked file before closing it, so that no other process can lock it and read the stale content.
 func removeLocked(f *os.File) error {
 	err := hostfs.Remove(f.Name())
 	return errors.Join(err, f.Close())

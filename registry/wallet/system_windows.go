@@ -20,8 +20,8 @@ func tryLock(f *os.File) (locked bool, err error) {
 	return err == nil, err
 }
 
-// removeLocked empties and closes a locked file. It does not delete it: Windows deletes no open file, and once
-// this one is closed, another process may fill it.
+// removeLocked truncates and closes a locked file. It does not delete the file: Windows cannot delete an open file, and after the
+// close another process may already be writing to it.
 func removeLocked(f *os.File) error {
 	err := f.Truncate(0)
 	return errors.Join(err, f.Close())

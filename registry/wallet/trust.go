@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Trusted is a trust file: it says whose signatures a proof needs.
+// Trusted is a parsed trust file, which specifies the signatures that a proof needs, together with its text and source.
 type Trusted struct {
 	*proof.Trust
 	Text []byte
-	From string // where it is from, for people
+	From string // the file's source, for messages
 }
 
-// ErrNoTrust is what Wallet.Trust returns if it has no demand.
+// ErrNoTrust is returned by Wallet.Trust to defer to the wallet's default trust rules.
 var ErrNoTrust = errors.New("there is no trust file")
 
 // ReadTrust reads a trust file. The error is fs.ErrNotExist if there is none.
@@ -47,8 +47,8 @@ func ReadTrust(path string) (Trusted, error) {
 	return t, nil
 }
 
-// trustFor returns what a bundle from c is checked against, as Wallet.Trust describes. To a file that has begun
-// with a registry's word, it adds the keys of the believed registries, unless it has a log of their country.
+// trustFor returns the trust file for verifying a bundle from c, as Wallet.Trust describes. If the file was pinned on first use,
+// trustFor adds the key of each registry in believed, unless the file already has a log for that country.
 func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (Trusted, error) {
 	if t, err := w.demanded(ctx, b); !errors.Is(err, ErrNoTrust) {
 		return t, err
@@ -86,7 +86,7 @@ func (t Trusted) hasLogOf(country registry.Country) bool {
 	return slices.ContainsFunc(t.Logs(), func(l proof.Log) bool { return l.Country == country })
 }
 
-// demanded returns what the owner has demanded for all records, or ErrNoTrust.
+// demanded returns the trust file that the owner has configured for all records, or ErrNoTrust.
 func (w *Wallet) demanded(ctx context.Context, b *proof.Bundle) (Trusted, error) {
 	if w.Trust != nil {
 		if t, err := w.Trust(ctx, b); !errors.Is(err, ErrNoTrust) {
@@ -103,7 +103,7 @@ func (w *Wallet) demanded(ctx context.Context, b *proof.Bundle) (Trusted, error)
 	return t, err
 }
 
-// pinned returns the trust file that is kept with the proof of a record.
+// pinned returns the trust file that was saved with a record's proof.
 func (d Dir) pinned(id registry.ID) (Trusted, error) {
 	if d == "" {
 		return Trusted{}, fs.ErrNotExist

@@ -10,25 +10,25 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Wallet does the work that needs a registry: it sends what was signed (Send), verifies and keeps proofs
-// (Prove), and moves a passport (Move). The zero Wallet works, and keeps nothing.
+// Wallet performs the tasks that involve a registry: it submits signed objects (Send), verifies and saves proofs (Prove), and
+// moves a passport (Move). The zero Wallet is usable, and saves nothing.
 type Wallet struct {
-	// Dir keeps granted strands and proofs. It may be empty.
+	// Dir stores private strands and proofs. It may be empty.
 	Dir Dir
 
-	// ProofWait is how long Send waits for the proof of an operation. With 0, it keeps none.
+	// ProofWait is how long Send waits for an operation's proof. With 0, Send saves no proof.
 	ProofWait time.Duration
 
-	// Trust says whose signatures a bundle needs. If it is nil or returns ErrNoTrust, the trust file of Dir
-	// decides. Without one, the wallet takes a registry's word for its key at the first proof of a record, and
-	// demands that key from then on.
+	// Trust returns the trust file for verifying a bundle. If it is nil or returns ErrNoTrust, Dir's trust file applies. Without
+	// that file, the wallet trusts on first use: it pins the registry's key at a record's first proof, and requires that key from
+	// then on.
 	Trust func(context.Context, *proof.Bundle) (Trusted, error)
 
-	// Unkept is called if Dir cannot keep a granted strand that is about to be sent. The strand is sent if
-	// Unkept returns nil. By default it is not.
+	// Unkept is called if Dir cannot save a private strand that is about to be sent. The strand is still sent if Unkept returns
+	// nil. Without Unkept, Send fails.
 	Unkept func(strand registry.Disclosure, cause error) error
 
-	// Say tells a person of progress and warnings. It may be nil.
+	// Say reports progress and warnings to the user. It may be nil.
 	Say func(format string, args ...any)
 
 	// Now is the clock that dates operations and decides whether a proof is fresh. Default: time.Now.
@@ -48,14 +48,15 @@ func (w *Wallet) now() time.Time {
 	return w.Now()
 }
 
-// explainRefusal names this machine's clock in the refusal of an object that it has dated, if c's registry has another time.
+// explainRefusal adds a hint to an error of kind Invalid if this machine's clock differs from the registry's, which may be the
+// cause.
 func (w *Wallet) explainRefusal(c *client.Client, err error) error {
 	refusal, ok := err.(*registry.Error)
 	if !ok || refusal.Kind != registry.Invalid {
 		return err
 	}
 
-	explained := *refusal // programs may assert the type
+	explained := *refusal // keep the concrete type, which callers may assert
 	explained.Detail = skew.Read(w.now(), c).Explain(err, "registry").Error()
 	return &explained
 }

@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Placer adds strands to a passport. It can also replace decoys (dummy digests) that other keys have created
-// (FORMAT.md, Decoys).
+// StrandAdder adds strands to a passport. It can also replace decoys (dummy digests) that other keys have created (FORMAT.md,
+// Decoys).
 type Placer struct {
 	Inventory *Inventory
 	Client    *client.Client
 	Key       jws.PrivateKey // signs the draft
 	Say       func(format string, args ...any)
 
-	// Ask prompts the holder to confirm that a list of strands is complete. It is nil if no user is present.
+	// Confirm prompts the holder to confirm that a list of strands is complete. It is nil if no user is present.
 	Ask func(lines []string, question string) (bool, error)
 }
 
-// knownDecoys is the file of digests that the holder has confirmed to be decoys.
+// knownDecoys is the format of the file that lists the digests which the holder has confirmed to be decoys.
 type knownDecoys struct {
 	V      int               `json:"v"`
 	Decoys []registry.Digest `json:"decoys"`
@@ -110,20 +110,20 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	return decoys, nil
 }
 
-// likeliestDecoy picks a digest from the largest group that was added to the passport in one operation. A large group
-// is padding, whereas a digest added alone may be a real strand that the registry has lost.
+// likeliestDecoy picks a digest from the largest group that was added to the passport in one operation. A large group consists of
+// decoys, whereas a digest added alone may be a real strand that the registry has lost.
 func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
-	company := map[registry.Digest]int{}
+	groupSize := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}
 	for _, r := range Records(inv.History.Operations()) {
 		came := slices.DeleteFunc(slices.Clone(r.Strands), func(d registry.Digest) bool { return seen[d] })
 		for _, d := range came {
-			company[d] = len(came)
+			groupSize[d] = len(came)
 			seen[d] = true
 		}
 	}
 
 	digests = slices.Clone(digests)
 	rand.Shuffle(len(digests), func(i, j int) { digests[i], digests[j] = digests[j], digests[i] })
-	return slices.MaxFunc(digests, func(a, b registry.Digest) int { return company[a] - company[b] })
+	return slices.MaxFunc(digests, func(a, b registry.Digest) int { return groupSize[a] - groupSize[b] })
 }

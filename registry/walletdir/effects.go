@@ -24,10 +24,10 @@ func (e *Effects) add(loss bool, format string, args ...any) {
 	*e = append(*e, Effect{fmt.Sprintf(format, args...), loss})
 }
 
-// Loses reports whether any effect removes something.
+// HasLoss reports whether any effect removes something.
 func (e Effects) Loses() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
 
-// Unnamed reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
+// HasUnknownStrand reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
 func (e Effects) Unnamed() bool {
 	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
 }
@@ -48,7 +48,7 @@ func (e Effects) Texts() (texts []string) {
 	return texts
 }
 
-// Did returns the effects of the operation with this sequence number.
+// EffectsOf returns the effects of the operation with this sequence number.
 func (inv *Inventory) Did(seq uint64) Effects {
 	before := new(registry.Record)
 	for earlier := seq; earlier > 0; earlier-- {
@@ -60,7 +60,8 @@ func (inv *Inventory) Did(seq uint64) Effects {
 	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
 }
 
-// Undone is Did for an operation that is being undone. It omits the consequences that end with it.
+// EffectsOfUndone is like EffectsOf, for an operation that is being undone. It omits the warning about an identity change's
+// consequences, which the undo ends.
 func (inv *Inventory) Undone(seq uint64) Effects {
 	e := inv.Did(seq)
 	for i := range e {
@@ -71,8 +72,8 @@ func (inv *Inventory) Undone(seq uint64) Effects {
 	return e
 }
 
-// Public describes an operation's effects for a reader who does not own the record. It names no strand, and
-// writes countries in upper case, as web pages do.
+// PublicEffects describes an operation's effects for a reader who does not own the record. It names no strand, and writes
+// countries in upper case, as web pages do.
 func Public(history *registry.Replay, seq uint64) []string {
 	e := (&Inventory{History: history, upperCase: true}).Did(seq)
 	for i := range e {
@@ -86,7 +87,7 @@ func Public(history *registry.Replay, seq uint64) []string {
 	return e.Texts()
 }
 
-// Would returns the effects that the next operation would have. strands are the strands that it discloses. For an
+// PreviewEffects returns the effects that the next operation would have. strands are the strands that it discloses. For an
 // organisation, next.Iat must be set, because it distinguishes a stolen key from a retired one.
 func (inv *Inventory) Would(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
@@ -225,8 +226,8 @@ func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Conten
 		}
 	}
 
-	// Adding or removing a known strand replaces one digest, and may also add padding. Any further change to the
-	// digests must come from unknown strands.
+	// Adding or removing a known strand replaces one digest, and may also add decoys. Any further change to the digests must come
+	// from unknown strands.
 	explained := len(removed) + len(added)
 	mayLose := len(left) > len(removed) && !complete
 	switch {

@@ -60,14 +60,14 @@ func endpointText(at registry.Endpoint) string {
 	return strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")")
 }
 
-// identityEffect returns what it means if op changes the organisation's identity.
+// identityEffect returns the effect to report if op changes the organisation's identity.
 func (inv *Inventory) identityEffect(op registry.Content) Effect {
 	returnsTo := func(o registry.Accepted) bool {
 		return o.Operation.Seq < op.Seq && o.Operation.Record != nil && o.Operation.Record.SameIdentity(op.Record)
 	}
 
 	last, _ := inv.History.Accreditation()
-	known := last.Status == registry.OrgActive // the history of a signer has operations, but no accreditation
+	known := last.Status == registry.OrgActive // a history fetched for signing has no accreditation
 	switch {
 	case known && returnsTo(inv.History.Operations()[last.Seq]):
 		return Effect{Text: "identity changed back to the accredited one"}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file tracks the strands of one record. It describes an operation's effects, replaces decoys with
-// strands, and prepares changes for signing on an offline machine. It needs only a history, not an opened passport.
+// This file tracks the strands of one record. Other files use the Inventory to describe an operation's effects, replace decoys
+// with strands, and prepare changes for offline signing.
 
 // Inventory holds the current and past strands of one record that this device knows. It needs no Owner.
 type Inventory struct {
@@ -28,11 +28,11 @@ type Inventory struct {
 	strands map[registry.Digest]registry.Disclosure
 	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until Fetch has succeeded
 
-	upperCase bool // for the codes of countries in effects
+	upperCase bool // write country codes in upper case in effects
 }
 
-// NewInventory returns an Inventory with the strands from a verified history, from dir, and from the argument more. dir may be
-// empty. On error, the result is still usable, but lacks the strands from dir.
+// NewInventory returns an Inventory with the strands from a verified history, from dir, and from more. dir may be empty. On
+// error, the result is still usable, but lacks the strands from dir.
 func NewInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*Inventory, error) {
 	inv := &Inventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {
@@ -50,8 +50,8 @@ func (inv *Inventory) add(strands []registry.Disclosure) {
 	}
 }
 
-// Fetch fetches the private strands (visibility: granted) from the registry, unless it has already done so. key must be
-// a current rotation key. New strands are saved in the wallet directory if possible.
+// Fetch fetches the private strands from the registry, unless it has already done so. key must be a current rotation key. New
+// strands are saved in the wallet directory if possible.
 func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
 	if inv.stated != nil {
 		return nil
@@ -65,7 +65,7 @@ func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signe
 
 	inv.stated = map[registry.Digest]wire.Strand{}
 	for _, s := range private.Strands {
-		d, _ := registry.ParseDisclosure(s.Disclosure) // Private has checked it
+		d, _ := registry.ParseDisclosure(s.Disclosure) // already validated by c.Private
 		if _, known := inv.strands[d.Digest]; !known && inv.signed(d.Digest) {
 			inv.strands[d.Digest] = d
 			_ = inv.dir.KeepStrand(id, d) // a failure is harmless, since the registry has the strand
@@ -99,7 +99,7 @@ func (inv *Inventory) All() []registry.Disclosure {
 	})
 }
 
-// InForce returns the known strands of the current record, sorted by name.
+// CurrentStrands returns the known strands of the current record, sorted by name.
 func (inv *Inventory) InForce() []registry.Disclosure {
 	return inv.among(inv.History.InForce().Strands)
 }
@@ -108,13 +108,13 @@ func (inv *Inventory) among(digests []registry.Digest) []registry.Disclosure {
 	return slices.DeleteFunc(inv.All(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
 }
 
-// Stated returns a strand's entry in the registry's response to Fetch.
+// FetchedStrand returns a strand's entry in the registry's response to Fetch.
 func (inv *Inventory) Stated(digest registry.Digest) (s wire.Strand, ok bool) {
 	s, ok = inv.stated[digest]
 	return s, ok
 }
 
-// Vault returns the display name of a strand's provider.
+// ProviderName returns the display name of a strand's provider.
 func (inv *Inventory) Vault(s registry.Strand) string {
 	if inv.Name == nil {
 		return string(s.Provider)
@@ -122,7 +122,7 @@ func (inv *Inventory) Vault(s registry.Strand) string {
 	return inv.Name(s.Provider)
 }
 
-// Country returns the country in which a record lives.
+// HomeCountry returns the country in which a record currently lives.
 func Country(history *registry.Replay) registry.Country {
 	country := history.Lineage().ID.Country()
 	for _, m := range history.Lineage().Moves {

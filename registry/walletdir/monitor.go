@@ -15,7 +15,7 @@ import (
 
 // This file decides which notices a holder gets after a periodic check of the record, and when to send reminders.
 
-// The events of a Notice.
+// The values of Notice.Event.
 const (
 	EventChanged   = "changed"   // the record was changed without this wallet
 	EventUnchecked = "unchecked" // the check fails, so a theft would go unnoticed
@@ -32,8 +32,8 @@ type Notice struct {
 	about []string // identifies the notice for deduplication: operation IDs, or the kind of a failure
 }
 
-// NoticeOfNews describes the changes that were made without this wallet, and how long they can be undone. inv is nil
-// after an erasure. advice returns the closing lines, which tell the holder what to do about these operations.
+// NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
+// erasure. advice returns the closing lines, which tell the holder what to do about these operations.
 func NoticeOfNews(id registry.ID, news wallet.News, inv *Inventory, now time.Time,
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
@@ -96,12 +96,12 @@ type checkState struct {
 	ToldAt       time.Time `json:"toldAt,omitzero"`
 }
 
-// Passed records a check that found no changes.
+// RecordSuccess records a check that found no changes.
 func (m Monitor) Passed() error {
 	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
 }
 
-// Changed sends a notice of changes, unless the same changes were reported recently.
+// ReportChanges sends a notice of changes, unless the same changes were reported recently.
 func (m Monitor) Changed(n Notice) error {
 	return m.update(func(s *checkState, _ bool) error {
 		s.FailingSince = time.Time{}
@@ -109,8 +109,8 @@ func (m Monitor) Changed(n Notice) error {
 	})
 }
 
-// Failed sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until
-// checks have failed for Grace.
+// ReportFailure sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until checks
+// have failed for Grace.
 func (m Monitor) Failed(cause error) error {
 	return m.update(func(s *checkState, remembers bool) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
@@ -132,7 +132,7 @@ func (m Monitor) Failed(cause error) error {
 	})
 }
 
-// tell sends a notice, unless it was sent recently. It records the notice only if Tell succeeds, so that the next check
+// notify sends a notice, unless it was sent recently. It records the notice only if m.Notify succeeds, so that the next check
 // retries.
 func (m Monitor) tell(s *checkState, n Notice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
@@ -165,8 +165,8 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 	return cmp.Or(err, writeErr)
 }
 
-// Explain describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if
-// it cannot be undone.
+// ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if it
+// cannot be undone.
 func Explain(inv *Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
 	for _, text := range inv.Did(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// The monitor notifies the holder of a change or a false proof at once, of an outage after the grace period, and then daily.
+// The monitor reports a change or an invalid proof at once, and an outage after the grace period. It then sends daily reminders.
 func TestMonitor(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(1_795_000_000, 0)
@@ -34,8 +34,8 @@ func TestMonitor(t *testing.T) {
 		return func(m Monitor) error { return m.Changed(Notice{about: ops}) }
 	}
 
-	// The steps build on each other. The outage of hour 7 is reported 6 hours later, and a reminder follows a notice by 24
-	// hours.
+	// The steps build on each other. The outage that begins in hour 7 is reported 6 hours later, and a reminder follows 24 hours
+	// after a notice.
 	for _, step := range []struct {
 		name        string
 		hour        time.Duration

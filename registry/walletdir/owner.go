@@ -20,7 +20,7 @@ type Owner struct {
 	Unfinished string   `json:"unfinished,omitzero"` // "init" or "recover"
 	NewKeys    KeyNames `json:"newKeys,omitzero"`    // the keys that the unfinished step has created
 
-	NewSheet jws.Multikey `json:"newSheet,omitzero"` // the key of an unfinished replacement of a lost sheet
+	NewSheet jws.Multikey `json:"newSheet,omitzero"` // the new key, while a lost recovery sheet is being replaced
 }
 
 // KeyNames has the names of one device's keys in the wallet directory.
@@ -54,7 +54,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	return o, nil
 }
 
-// Ready reports whether the wallet has a passport, and keys that were listed in it.
+// Ready reports whether the wallet's set-up is complete: it has a passport that has listed the device's keys.
 func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
 
 // CheckReady returns an error of kind Invalid if the wallet directory has no passport to open.
@@ -68,7 +68,7 @@ func (o Owner) CheckReady(dir wallet.Dir) error {
 	return errtag.NoPassport.Of(registry.Errorf(registry.Invalid, "the wallet directory %s has no passport", dir))
 }
 
-// Interrupted returns the error for a wallet directory whose set-up is unfinished.
+// InterruptedError returns the error for a wallet directory whose set-up is unfinished.
 func (o Owner) Interrupted(dir wallet.Dir) error {
 	return errtag.Unfinished.Of(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
 }

@@ -33,7 +33,7 @@ type Passport struct {
 	known  []registry.Disclosure
 }
 
-// lastSent is the file that stores the last operation that this wallet sent for a record.
+// lastSent is the format of the file that stores the last operation that this wallet sent for a record.
 type lastSent struct {
 	V         int    `json:"v"`
 	Registry  string `json:"registry"`

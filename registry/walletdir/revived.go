@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// RevivedSheet returns an error if a passport's first key had been removed by changes that a restore of the registry has
-// lost. It knows those changes from the proofs in dir. history may be nil.
+// CheckRevivedSheet fails if a registry restore has revived a replaced recovery sheet: the passport's first key had been removed
+// by changes that the restore lost. It finds those changes in dir's saved proofs. history may be nil.
 func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 	if LostFirstKey(history, dir) == "" {
 		return nil
@@ -21,7 +21,7 @@ func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 		history.InForce().Rotation[0]))
 }
 
-// LostFirstKey returns the key that had replaced a revived first key, or "" if RevivedSheet finds none.
+// LostFirstKey returns the key that had replaced the revived first key, or "" if CheckRevivedSheet would succeed.
 func LostFirstKey(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
 		return ""

@@ -59,7 +59,7 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 	return durable.Create(path, append(text, '\n'), 0o600)
 }
 
-// Unsigned is a prepared change whose history is verified.
+// UnsignedChange is a change prepared for offline signing, with its verified history.
 type Unsigned struct {
 	Draft     *wallet.Draft
 	Inventory *Inventory
@@ -141,8 +141,8 @@ func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
 	return &d
 }
 
-// Retires reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects
-// such an operation before that time.
+// RetiresKey reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects such an
+// operation before that time.
 func Retires(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false

@@ -1,4 +1,5 @@
-// Package walletdir reads and writes the JSON files that the holder keeps in a wallet directory. Each has a version.
+// Package walletdir reads and writes the versioned JSON files in a holder's wallet directory. It also tracks a record's strands,
+// describes the effects of operations, and decides when to notify the holder of changes.
 package walletdir
 
 import (
@@ -31,7 +32,7 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// Stream is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
+// ReadStreaming is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
 func Stream(path string, into any, version *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -48,7 +49,7 @@ func Stream(path string, into any, version *int) error {
 	return Damaged(path, err)
 }
 
-// Damaged returns the error for a file that cannot be understood. Its kind is Invalid.
+// DamagedError returns the error for a file that cannot be parsed. Its kind is Invalid.
 func Damaged(path string, cause error) error {
 	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
 }
