@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A replica becomes a voter only if it has the right checkpoint key. Without the key, nothing could be proved while it
-// led.
+// A replica becomes a voter only if it has the right checkpoint key. A leader without that key could not sign checkpoints, so no
+// record could be proved.
 func TestPromotionRequiresCheckpointKey(t *testing.T) {
-	// Each key is a part of the refusal for that wrong setting.
+	// The map's keys are substrings of the error that each misconfiguration must cause.
 	for wantError, misconfigure := range map[string]func(*Config){
 		"lacks the checkpoint-key": func(c *Config) { c.LogSigner = nil },
 		"would sign as":            func(c *Config) { c.LogSigner.Key = testkit.Key() },
@@ -38,7 +38,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 				follower.mustJoin(t, peer, true)
 				f.mustPublish()
 
-				// It restarts as a would-be voter, and is refused a vote.
+				// n4 restarts as a voter, but its promotion is rejected.
 				time.Sleep(2 * membership.StabilizationTime)
 				n4.halt()
 				n4.replica = false
@@ -52,7 +52,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 					t.Fatal("n4 votes after the refusal")
 				}
 
-				// With the right key it gets the vote, and publishes checkpoints as the leader.
+				// With the right key, n4 becomes a voter, and publishes checkpoints once it is the leader.
 				n4.halt()
 				fixed.Store(true)
 				n4.start()

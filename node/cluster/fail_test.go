@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An entry of a newer version cannot be applied and must not be skipped. The node stops and says why.
+// An entry from a newer release cannot be applied and must not be skipped, so the node stops with an error.
 func TestUnappliableEntryStopsNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.waitIdle(t)
 		index := n.AppliedIndex()
 
-		// These bytes are no batch that this release can decode.
+		// This release cannot decode these bytes as a batch.
 		if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -51,14 +51,14 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 	})
 }
 
-// A node whose log hangs for longer than LogStall exits, so that another can lead. The only voter keeps running, and
-// only reports that it is not ready.
+// A node whose Raft log hangs for longer than LogStall exits, so that another node can lead. A sole voter keeps running, and only
+// reports that it is not ready.
 func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, alone := range []bool{true, false} {
 			n := start(t, t.TempDir(), func(c *Config) { c.LogStall = 40 * time.Millisecond })
 			if !alone {
-				// The new configuration counts at once. It is never committed, because there is no b.
+				// The new configuration takes effect at once. It is never committed, because node b does not exist.
 				n.raft.AddVoter("b", "b", 0, 0)
 				testkit.Eventually(t, "there is another voter", func() bool {
 					return !startup.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)

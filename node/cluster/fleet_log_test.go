@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// fleetLog is the history of a fleet: what the test did to it, and what its nodes and their Rafts logged. A test
-// that fails prints it. Safe for concurrent use.
+// fleetLog collects the test's actions on a fleet and the log output of all its nodes, including Raft's. It is printed if the
+// test fails. It is safe for concurrent use.
 type fleetLog struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-// Write adds a line, which ends in a newline.
+// Write appends line with a timestamp. line must end in a newline.
 func (l *fleetLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -30,7 +30,7 @@ func (l *fleetLog) String() string {
 	return l.text.String()
 }
 
-// hasLine reports whether one line has all these fields, each as key=value.
+// hasLine reports whether a single line contains all the fields, each given as key=value.
 func (l *fleetLog) hasLine(fields ...string) bool {
 	for line := range strings.Lines(l.String()) {
 		line = strings.TrimSuffix(line, "\n") + " "
@@ -41,10 +41,10 @@ func (l *fleetLog) hasLine(fields ...string) bool {
 	return false
 }
 
-// note adds a line about what the test does.
+// note logs an action of the test.
 func (l *fleetLog) note(format string, args ...any) { fmt.Fprintf(l, format+"\n", args...) }
 
-// of returns the logger of a node.
+// of returns a logger for the named node.
 func (l *fleetLog) of(name string) *slog.Logger {
 	short := func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// server is what one node runs on: its disks, and the node that runs on them now. Like package node, it opens
-// a new node after the state was replaced.
+// server simulates one machine: its disks, and the node that currently runs on them. Like package node, it opens a new node after
+// the state has been replaced.
 type server struct {
 	f       *fleet
 	name    string
@@ -26,17 +26,17 @@ type server struct {
 	replica bool
 
 	mu      sync.Mutex
-	dir     string // of the log, and of the state if it is on the disk
-	fs      vfs.FS // of the state; nil: the disk
+	dir     string // holds the Raft log, and the state too if fs is nil
+	fs      vfs.FS // holds the state; nil means the real disk
 	up      bool   // true from start to halt
-	now     *node  // nil while none runs
-	last    error  // why the last one ended, or could not be opened
+	now     *node  // the running node, or nil
+	last    error  // why the last node exited or failed to open
 	stop    context.CancelCauseFunc
 	stopped chan struct{}
-	waiting string // what a starting node says that it waits for
+	waiting string // the last reason for waiting that the node reported during startup
 }
 
-// start runs a node until halt or crash. It does not wait for it, and does nothing if one runs already.
+// start runs a node in the background until halt or crash is called. It does nothing if a node is already running.
 func (s *server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,7 +54,7 @@ func (s *server) start() {
 	go s.supervise(ctx, s.stopped, s.dir, s.fs)
 }
 
-// supervise runs one node after another, as package node does: when the state was replaced, it opens a new node.
+// supervise runs a node and, like package node, reopens it whenever it exits because its state was replaced.
 func (s *server) supervise(ctx context.Context, stopped chan struct{}, dir string, fs vfs.FS) {
 	defer close(stopped)
 	for {
@@ -97,7 +97,7 @@ func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	return n.Err()
 }
 
-// set records the running node, or why none runs.
+// set records the running node, or the error with which the last node exited.
 func (s *server) set(n *node, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +117,7 @@ func (s *server) config(dir string) Config {
 		},
 	}
 
-	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
+	// Most tests bootstrap a new cluster, so the founders need not wait for greetings from existing members.
 	cfg.FoundingWait = 1 // one nanosecond; 0 would mean the default
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
@@ -162,7 +162,7 @@ func (s *server) node() *node {
 	return s.now
 }
 
-// describe tells the condition of the node, for the log of a failed test.
+// describe summarises the node's status for the output of a failed test.
 func (s *server) describe() string {
 	s.mu.Lock()
 	n := s.now
@@ -184,7 +184,7 @@ func (s *server) err() error {
 	return s.last
 }
 
-// halt stops the node cleanly, and waits for its end.
+// halt stops the node cleanly, and waits until it has exited.
 func (s *server) halt() { s.end(errors.New("is stopped")) }
 
 // crash ends the node like a power failure. If the state is in memory (vfs.MemFS), the next start finds
@@ -193,7 +193,7 @@ func (s *server) halt() { s.end(errors.New("is stopped")) }
 func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	before := s.fs
 	up := s.end(powerFailure{unsynced})
-	if mem, ok := s.fs.(*vfs.MemFS); ok && s.fs == before { // no node ran at that moment
+	if mem, ok := s.fs.(*vfs.MemFS); ok && s.fs == before { // no node was running, so runOnce made no crash clone
 		s.fs = mem.CrashClone(unsynced)
 	}
 	return up
@@ -215,7 +215,7 @@ func (s *server) end(cause error) (up bool) {
 	return up
 }
 
-// powerFailure tells a server's goroutine to end its node by a crash.
+// powerFailure is the cancellation cause that makes runOnce simulate a crash.
 type powerFailure struct{ unsynced vfs.CrashCloneCfg }
 
 func (powerFailure) Error() string { return "loses its power" }
@@ -223,11 +223,11 @@ func (powerFailure) Error() string { return "loses its power" }
 // errPower is the error with which crash ends a node.
 var errPower = errors.New("the test took its power")
 
-// afterPowerFailure returns what the disks would hold if the power failed now. n continues with the old ones.
+// afterPowerFailure returns copies of the disks as a power failure at this moment would leave them. n keeps using the originals.
 func (n *node) afterPowerFailure(t testing.TB, disk *vfs.MemFS, unsynced vfs.CrashCloneCfg) (dir string, left *vfs.MemFS) {
 	dir = t.TempDir()
-	// Both copies are of one moment, between two appends. To survive a crash within an append is Bolt's task,
-	// and is not tested here.
+	// Copy both disks at the same moment, between two appends. Surviving a crash during an append is Bolt's job, and is not
+	// tested here.
 	err := n.data.Log.Exclusively(func() error {
 		left = disk.CrashClone(unsynced)
 		return copyFile(n.data.Log.Path(), filepath.Join(dir, "raft", raftlog.FileName))
@@ -249,7 +249,7 @@ func copyFile(from, to string) error {
 	return os.WriteFile(to, data, 0o600)
 }
 
-// wipe gives a stopped node empty disks.
+// wipe replaces the disks of a stopped server with empty ones.
 func (s *server) wipe() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fleet is several nodes in one process, on a network whose faults the test chooses.
+// fleet is a test cluster: several nodes in one process, on an in-memory network with fault injection.
 type fleet struct {
 	t        testing.TB
 	net      *memNet
@@ -31,7 +31,7 @@ type fleet struct {
 	servers  []*server
 	log      fleetLog
 
-	// reopens is told why a node exited by itself, and says whether its server opens another.
+	// reopens reports whether a server should open a new node after its node has exited with the error why.
 	reopens func(s *server, why error) bool
 }
 
@@ -44,8 +44,8 @@ func startCluster(t testing.TB, n int, change func(name string, c *Config)) *fle
 	return startClusterOn(t, n, newNet(), inMemory, change)
 }
 
-// startClusterOn is like startCluster, but with the test's own network and file systems. fs returns the file
-// system for the state of a node. If fs is nil, the states are on the disk.
+// startClusterOn is like startCluster, but uses the given network and file systems. fs returns the file system for a node's
+// state. If fs is nil, the states are on the real disk.
 func startClusterOn(t testing.TB, n int, network *memNet, fs func(name string) vfs.FS, change func(name string, c *Config)) *fleet {
 	t.Helper()
 	f := newFleet(t, n, network, change)
@@ -63,7 +63,7 @@ func startClusterOn(t testing.TB, n int, network *memNet, fs func(name string) v
 // inMemory returns a crashable file system in memory, for the state of a node.
 func inMemory(string) vfs.FS { return vfs.NewCrashableMem() }
 
-// newFleet makes the servers of n founding members, and starts none of them.
+// newFleet creates servers for n founding members without starting them.
 func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *Config)) *fleet {
 	t.Helper()
 	f := &fleet{t: t, net: network, change: change}
@@ -83,7 +83,7 @@ func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *
 	return f
 }
 
-// describe tells the condition of all nodes.
+// describe summarises the status of all nodes.
 func (f *fleet) describe() (text string) {
 	for _, s := range f.servers {
 		text += "\n" + s.describe()
@@ -91,7 +91,7 @@ func (f *fleet) describe() (text string) {
 	return text
 }
 
-// halt stops all nodes.
+// halt clears the network's faults and stops all nodes.
 func (f *fleet) halt() {
 	f.net.clearFaults()
 	var all sync.WaitGroup
@@ -101,14 +101,14 @@ func (f *fleet) halt() {
 	all.Wait()
 }
 
-// add makes a server for one more node. The caller starts it.
+// add creates a server for an additional node. The caller starts it.
 func (f *fleet) add(name string, replica bool) *server {
 	s := &server{f: f, name: name, address: addressOf(name), replica: replica, dir: f.t.TempDir(), fs: inMemory(name)}
 	f.servers = append(f.servers, s)
 	return s
 }
 
-// server returns the server of a node, and fails the test if there is none.
+// server returns the server with the given name, and fails the test if there is none.
 func (f *fleet) server(name string) *server {
 	i := slices.IndexFunc(f.servers, func(s *server) bool { return s.name == name })
 	if i < 0 {
@@ -133,9 +133,9 @@ func (f *fleet) leader(except ...string) *node {
 	return leader
 }
 
-// waitSettled waits until all running nodes follow one leader, have applied what it has committed, and answer
-// bounded reads. It returns the leader. Nodes with a lease above MaxLeaseTimeout never answer bounded reads,
-// so these are not asked for them.
+// waitSettled waits until all running nodes follow the same leader, have applied its committed entries, and serve bounded reads.
+// It returns the leader. The last condition is skipped for nodes whose lease exceeds MaxLeaseTimeout, because they never serve
+// bounded reads.
 func (f *fleet) waitSettled() *node {
 	f.t.Helper()
 	var leader *node
@@ -173,10 +173,10 @@ func (f *fleet) followers(leader *node) (names []string) {
 	return names
 }
 
-// prepare waits until all founders vote, and gives the cluster a policy.
+// prepare waits until all founders are voters, and then sets the registry's policy.
 func (f *fleet) prepare() {
 	f.t.Helper()
-	// A founder that began late gets its vote when it has caught up.
+	// A founder that started late becomes a voter once it has caught up.
 	testkit.Eventually(f.t, "the vote of every founder", func() bool {
 		for _, p := range f.founders {
 			if f.server(p.Name).node() == nil || f.leader().data.IsNonvoter(p.Name) {
@@ -229,7 +229,7 @@ func (f *fleet) createPassports(name string, count int) []*passport {
 	return made
 }
 
-// mustHavePassports waits until the node shows the newest operation of each passport.
+// mustHavePassports waits until the named node has applied the newest operation of each passport.
 func (f *fleet) mustHavePassports(name string, all ...*passport) {
 	f.t.Helper()
 	for _, p := range all {
@@ -240,7 +240,7 @@ func (f *fleet) mustHavePassports(name string, all ...*passport) {
 	}
 }
 
-// hasPassport reports whether the state shows the newest operation of p.
+// hasPassport reports whether n has applied the newest operation of p.
 func (n *node) hasPassport(p *passport) (held bool) {
 	n.use(func() {
 		v, err := n.st.Record(p.id)
@@ -265,7 +265,7 @@ func (f *fleet) mustAgree() {
 	})
 }
 
-// voters returns the names of the voters, sorted, as node n knows them.
+// voters returns the sorted names of the voters in n's Raft configuration.
 func (n *node) voters() (names []string) {
 	for _, s := range n.members().Servers {
 		if s.Suffrage == raft.Voter {
@@ -289,7 +289,7 @@ func (f *fleet) makeLeader(name string) *node {
 	return f.waitSettled()
 }
 
-// mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.
+// mustJoin adds p to the cluster through node n. Like an operator, it retries while the registry is unavailable.
 func (n *node) mustJoin(t testing.TB, p peerrpc.Peer, replica bool) {
 	t.Helper()
 	testkit.Eventually(t, p.Name+" is a member", func() bool {
@@ -301,7 +301,7 @@ func (n *node) mustJoin(t testing.TB, p peerrpc.Peer, replica bool) {
 	})
 }
 
-// mustAddReplica makes a replica a member through node n, without waiting until it serves.
+// mustAddReplica adds a replica to the cluster through node n, without waiting until the replica serves requests.
 func (n *node) mustAddReplica(t testing.TB, name string) {
 	t.Helper()
 	testkit.Eventually(t, name+" is a member", func() bool {
@@ -312,8 +312,8 @@ func (n *node) mustAddReplica(t testing.TB, name string) {
 	})
 }
 
-// mustRemove removes a member through node n. Like an operator, it retries while the registry is unavailable,
-// or while n does not hear from a majority of the others.
+// mustRemove removes a member through node n. Like an operator, it retries while the registry is unavailable, or while n has no
+// contact with a majority of the other members.
 func (n *node) mustRemove(t testing.TB, name string) {
 	t.Helper()
 	tries := 0
@@ -321,7 +321,7 @@ func (n *node) mustRemove(t testing.TB, name string) {
 		tries++
 		err := n.Remove(timeoutContext(t), name)
 		if tries > 1 && registry.KindOf(err) == registry.NotFound {
-			return true // an earlier try removed it
+			return true // an earlier attempt removed the member
 		}
 		if kind := registry.KindOf(err); err != nil && kind != registry.Unavailable && kind != registry.Conflict {
 			t.Fatalf("remove %s: %v", name, err)
@@ -342,14 +342,15 @@ func (f *fleet) tryWrite(name string, op *registry.Operation, d time.Duration) e
 	return err
 }
 
-// timeoutContext returns a context for something that must succeed within a minute.
+// timeoutContext returns a context that expires after a minute.
 func timeoutContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// Writes through any node reach all three. After the leader crashes, the others go on, and it catches up later.
+// A write through any node reaches all three. After the leader crashes, the other two keep accepting writes, and the old leader
+// catches up when it restarts.
 func TestThreeNodesReplicateAndSurviveLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -374,7 +375,7 @@ func TestThreeNodesReplicateAndSurviveLeaderCrash(t *testing.T) {
 	})
 }
 
-// All nodes lose their power at once, several times.
+// No acknowledged write is lost when all nodes repeatedly lose power at the same time.
 func TestClusterSurvivesPowerFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -393,7 +394,7 @@ func TestClusterSurvivesPowerFailure(t *testing.T) {
 	})
 }
 
-// operatorMessages collects what nodes tell their operators.
+// operatorMessages collects the event messages that nodes log for their operators.
 type operatorMessages struct {
 	mu  sync.Mutex
 	all []string
@@ -405,7 +406,7 @@ func (s *operatorMessages) add(what string) {
 	s.all = append(s.all, what)
 }
 
-// count counts the messages that contain all parts.
+// count returns the number of messages that contain all parts.
 func (s *operatorMessages) count(parts ...string) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// n1 was recovered, and n2 was joined to it. The former members still count n2 as a member. n2 must drop
-// their Raft messages, as n1 does. Otherwise they would learn its term, lead with its vote, and overrule what
-// it has.
+// n1 is recovered after a quorum loss, and n2 then joins it. The former members still have n2 in their configuration, so n2 must
+// drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with its vote, and overwrite its
+// entries.
 func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var refused atomic.Bool
@@ -57,15 +57,15 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 			old := f.leader("n1", "n2") // the leader among the former members
 			_ = old.handover.TransferToBest(t.Context())
 			q, op := newPassport()
-			f.write("n1", op) // needs n2's help
+			f.write("n1", op) // cannot commit without n2
 			if n2.err() != nil {
 				t.Fatalf("n2 exited: %v", n2.err())
 			}
 			f.mustHavePassports("n2", p, q)
 		}
 
-		// n2 leads now, and tells the nodes that it admits of the recovery. So n3 drops messages of former
-		// members too, and so does n1 when it comes back with an empty disk.
+		// Make n2 the leader. It must pass the recovery record to each node that it admits, so that they drop messages from
+		// former members too: first n3, and then n1 when it returns with an empty disk.
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.node().TransferLeadership(timeoutContext(t), "n2")
 			return n2.node().leadership.Leading() != nil
@@ -97,15 +97,16 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 	})
 }
 
-// A newcomer to a recovered registry first receives entries from before the recovery. Their configuration
-// names former members, some of which still run with their old data. To the newcomer these are no members.
-// But it accepts a leader of a term since the recovery, even a former member: that node may have been joined
-// again after the newcomer.
+// A node that joins a recovered registry first receives entries from before the recovery. The configuration in those entries
+// lists former members, some of which still run with their old data. The new node must not treat them as members. It must,
+// however, accept a leader elected since the recovery, even a former member, because that leader may have rejoined after the new
+// node did.
 func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
-		// This node is called a, and is a member. Its log has either not reached the recovery's entry, or has.
+		// The node under test is the member "a". Its Raft log ends before the recovery entry in notReached, and includes that
+		// entry in reached.
 		notReached := &startup.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &startup.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 

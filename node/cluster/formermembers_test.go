@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recover makes a stopped node continue without the others, and starts it.
+// recover runs quorum-loss recovery on a stopped node, which makes it the only member, and starts the node.
 func (s *server) recover() {
 	s.f.t.Helper()
 	stateDir, err := s.stateDir(s.dir, s.fs)
@@ -31,9 +31,8 @@ func (s *server) recover() {
 	s.start()
 }
 
-// recoveredTooSoon returns a registry of three nodes, of which two seemed lost. n1 was recovered without
-// them, and acknowledged p. Then the two came back with their old data. They are a majority of the former
-// members.
+// recoveredTooSoon starts three nodes and recovers n1 as if n2 and n3 were lost. n1 then acknowledges the creation of p. Finally
+// n2 and n3 restart with their old data and, as a majority of the former members, elect their own leader.
 func recoveredTooSoon(t *testing.T, disabledGuards ...func(*wiring)) (f *fleet, p *passport) {
 	t.Helper()
 	return recoveredTooSoonOn(t, newNet(), disabledGuards...)
@@ -58,7 +57,7 @@ func recoveredTooSoonOn(t *testing.T, network *memNet, disabledGuards ...func(*w
 	return f, p
 }
 
-// A recovery is refused while a majority is there, unless it is forced.
+// Recover fails while a majority of the voters is running, unless it is forced.
 func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, longTimeouts)
@@ -89,7 +88,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 
 		refused("n2, n3 answered", "n3 says that n2 leads")
 
-		// One other node is enough for a refusal if it leads.
+		// A single running node is enough to reject the recovery if that node is a leader.
 		n3.halt()
 		n2.halt()
 		f.server("n3").recover()
@@ -101,8 +100,8 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 	})
 }
 
-// Two of the other four voters answer. With this node they are a majority, so the recovery is refused. If
-// only one answers, the recovery is allowed.
+// If two of the other four voters respond, they form a majority with this node, so the recovery is rejected. If only one
+// responds, the recovery is allowed.
 func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 5, nil)
@@ -137,10 +136,11 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 	})
 }
 
-// A leader of another history overrules entries that a node has applied. The state cannot take them back. So
-// the node stops, instead of going on with data that no other node has.
-// guardOff disables the check in the log, and expects n1 to go on with its own data. In both runs n1 accepts the former
-// members' messages, so that they reach its log.
+// A leader with a different history tries to overwrite entries that a node has already applied. The state cannot undo them, so
+// the node must stop instead of serving data that no other node has.
+//
+// guardOff disables the check in the Raft log, and expects n1 to keep running with its diverged data. In both runs, n1 accepts
+// the former members' messages, so that they reach its Raft log.
 func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		disabledGuards := []func(*wiring){acceptFormerMembers}
@@ -215,8 +215,8 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 	})
 }
 
-// A node was recovered without n2, and does not know that n2 is a member again. The table says which messages
-// of n2 as a leader it accepts.
+// A node was recovered without n2, and has not yet learned that n2 has rejoined. The table lists which AppendEntries requests the
+// node accepts from n2.
 func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -237,9 +237,9 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 		r := &startup.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
 
-		// A message is accepted if it proves that the sender's log has the recovery's entry ("the entry" below). prev
-		// and term name the entry that it follows. retryAt is an earlier index from which the sender could still prove
-		// that.
+		// A request is accepted if it proves that the sender's Raft log contains the recovery entry ("the entry" below). prev and
+		// term identify the entry that precedes the request's entries. retryAt is an earlier index at which the sender should
+		// retry, because a match there would still be proof.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64
@@ -274,7 +274,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			}
 		}
 
-		// All other requests of n2 are refused. n3 is no former member, so its requests pass.
+		// All other request types from n2 are rejected. n3 is not a former member, so its requests pass.
 		for _, q := range []any{
 			&raft.RequestVoteRequest{},
 			&raft.RequestPreVoteRequest{},
@@ -304,7 +304,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 					continue
 				}
 
-				// A refusal repeats the sender's term, and reads a snapshot to its end.
+				// A rejection echoes the sender's term, and drains the snapshot stream if there is one.
 				switch a := (<-answer).Response.(type) {
 				case *raft.RequestVoteResponse:
 					if a.Granted || a.Term != 1<<40 {
@@ -324,7 +324,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 	})
 }
 
-// answersProbe answers every probe with hello.
+// answersProbe is a fake peerrpc.Links that replies to every probe with hello.
 type answersProbe struct {
 	peerrpc.Links
 	hello startup.HelloReply
@@ -334,8 +334,8 @@ func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]
 	return peerrpc.Reply(p.hello, nil)
 }
 
-// A node that still has its data from before a recovery is not joined. If it were, its messages would be
-// accepted again.
+// A former member that still has its data from before a recovery cannot join. If it could, its Raft messages would be accepted
+// again.
 func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -358,8 +358,8 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	})
 }
 
-// n2 is wiped, and joined to a node that was recovered. The former members still count on n2. If their
-// entries reach it first, it must refuse them: later it would have to take them back, and could not.
+// n2 is wiped and joins a recovered node, while the former members still treat n2 as one of them. If their entries reach n2
+// first, it must reject them, because it could not undo them later.
 func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var asked atomic.Int64
@@ -389,7 +389,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		before := asked.Load()
 		takenOver := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
 
-		// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
+		// Without the filter, n2's first response would reveal its term to n3, and its second would grant n3 its vote.
 		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return takenOver() || asked.Load() > before+5 })
 		if takenOver() {
 			t.Fatalf("n2 accepted entries from the former members, or exited: %v", n2.err())

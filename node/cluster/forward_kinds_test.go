@@ -56,7 +56,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 				t.Errorf("%s: forwarded %+v, want exactly one request with %s", tt.what, got, tt.object.Bytes())
 			}
 
-			// The leader must know the write now, and give the same result.
+			// The leader must recognise the repeated write, and return the same result.
 			again, err := leader.Submit(timeoutContext(t), tt.object)
 			indexOK := again.Index >= first.Index // a seal may have been applied since
 			first.Known, first.Index = true, again.Index
@@ -74,7 +74,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	})
 }
 
-// newProvider makes a provider with the given signing key.
+// newProvider returns a provider with the given signing key, and the operation that creates it.
 func newProvider(t *testing.T, signingKey jws.PrivateKey) (*passport, *registry.Operation) {
 	t.Helper()
 	p := &passport{key: testkit.Key()}
@@ -88,7 +88,7 @@ func newProvider(t *testing.T, signingKey jws.PrivateKey) (*passport, *registry.
 	return p, op
 }
 
-// activeStatus makes a statement of the registry that org may act.
+// activeStatus returns a signed status statement that accredits org as active.
 func activeStatus(t *testing.T, org *passport) *registry.StatusStatement {
 	t.Helper()
 	msg, err := registry.StatusContent{
@@ -109,7 +109,7 @@ func activeStatus(t *testing.T, org *passport) *registry.StatusStatement {
 	return s
 }
 
-// acceptedBy makes a provider's statement that it keeps a strand of holder.
+// acceptedBy returns the provider's signed acceptance of the holder's strand.
 func acceptedBy(t *testing.T, provider *passport, signingKey jws.PrivateKey, holder *passport, strand registry.Disclosure) *registry.Acceptance {
 	t.Helper()
 	msg, err := registry.AcceptanceContent{

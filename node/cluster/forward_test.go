@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// recordForwards records the writes that nodes forward. since returns the writes that were recorded after its last
-// call.
+// recordForwards records the writes that nodes forward to the leader. Each call of since returns the writes recorded after its
+// previous call.
 func (n *memNet) recordForwards() (since func() []submitRequest) {
 	var mu sync.Mutex
 	var sent []submitRequest
@@ -44,8 +44,7 @@ func (n *memNet) recordForwards() (since func() []submitRequest) {
 	}
 }
 
-// startForwarding starts three nodes. forwarded returns the writes that they have forwarded since its last
-// call.
+// startForwarding starts three nodes. Each call of forwarded returns the writes forwarded since its previous call.
 func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []submitRequest) {
 	t.Helper()
 	network := newNet()
@@ -119,7 +118,7 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 	})
 }
 
-// A node counts the writes that it could not forward, whether they were lost on the way or never sent.
+// The ForwardErrors counter includes both writes that were lost in transit and writes that were never sent.
 func TestFailedForwardIsCounted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -150,7 +149,8 @@ func TestFailedForwardIsCounted(t *testing.T) {
 	})
 }
 
-// A stopping leader closes its connections, which must not look like a leader that hangs. Either may have applied the write.
+// A forward whose connection was closed, as happens when the leader shuts down, must be distinguishable from one that timed out.
+// In both cases the outcome is unknown, because the leader may have applied the write.
 func TestFailedForwardNamesClosedConnection(t *testing.T) {
 	for fault, wantHangUp := range map[error]bool{
 		io.EOF:                   true,
@@ -180,7 +180,7 @@ func TestFailedForwardNamesClosedConnection(t *testing.T) {
 	}
 }
 
-// Without a leader, writes and confirmed reads do not hang: the client is told to come again.
+// Without a leader, writes and linearizable reads fail promptly, and tell the client when to retry.
 func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
@@ -206,7 +206,7 @@ func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 	})
 }
 
-// Every node shows what any node has acknowledged. A linearizable read shows it at once.
+// A linearizable read on any node immediately sees a write that any other node has acknowledged.
 func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -233,7 +233,7 @@ func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 	})
 }
 
-// A follower that is cut off reports how old its state may be, and the report is true.
+// An isolated follower reports an upper bound on the age of its state, and never understates it.
 func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -270,8 +270,8 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 	})
 }
 
-// While messages are lost and nodes restart, a client that retries gets through. No operation of a passport
-// is refused, because each follows one that was acknowledged.
+// A client that retries succeeds even while messages are lost and nodes restart. None of its operations may be rejected, because
+// each one extends an acknowledged operation.
 func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -305,7 +305,7 @@ func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 	})
 }
 
-// A client that writes through a follower finds the result there at once.
+// A client that writes through a follower can immediately read its write from that follower.
 func TestForwardedWriteIsVisibleOnFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -321,8 +321,7 @@ func TestForwardedWriteIsVisibleOnFollower(t *testing.T) {
 	})
 }
 
-// The settings of a member do not name the other nodes any more. The member exits and says so, instead of
-// standing for election for ever.
+// A member whose settings do not list the other nodes exits with an error, instead of campaigning forever.
 func TestMemberWithoutPeerConfigDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

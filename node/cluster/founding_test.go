@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// waitsBeforeFounding returns a change of settings. If wait is set, nodes wait for greetings before they
-// found a cluster, as in production. Otherwise they do not wait.
+// waitsBeforeFounding returns a configuration hook. If wait is true, nodes wait for greetings from existing members before they
+// bootstrap a cluster, as in production.
 func waitsBeforeFounding(wait bool) func(string, *Config) {
 	return func(_ string, c *Config) {
 		if wait {
@@ -24,9 +24,9 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 	}
 }
 
-// n1 began a registry alone, and others joined. Then n1's disk is replaced, and its settings name no other
-// node. It must not found a second registry, in which it would answer, acknowledge and vote.
-// With guardOff, n1 does not wait for a greeting from existing members, and the test expects the second registry.
+// n1 bootstraps a registry alone, and other nodes join. Then n1's disk is replaced, and its settings list no other node. It must
+// not bootstrap a second registry, in which it would serve reads, acknowledge writes and vote. With guardOff, n1 does not wait
+// for a greeting from existing members, and the test expects the second registry.
 func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
@@ -56,7 +56,8 @@ func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	})
 }
 
-// The same, but no member reaches n1 for a long time. Only its own memory of the founding keeps it from another.
+// A wiped founder restarts while all other members are down, so it receives no greeting. Only Config.Founded keeps it from
+// bootstrapping a second registry.
 func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var founded atomic.Bool
@@ -83,9 +84,9 @@ func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 	})
 }
 
-// replacedFounders starts a registry whose founders n2 and n3 were replaced by n4 and n5, and returns the
-// passports in it. wipeFounders gives all three founders empty disks at once. Then no founder has data. n4 and n5
-// hold the registry, but no settings name them.
+// replacedFounders starts a registry in which n4 and n5 have replaced the founders n2 and n3, and returns its passports.
+// wipeFounders restarts all three founders with empty disks. After that, only n4 and n5 have the registry's data, and neither
+// appears in any node's settings.
 func replacedFounders(t *testing.T, network *memNet, change func(name string, c *Config)) (f *fleet, passports []*passport, wipeFounders func()) {
 	t.Helper()
 	f = startClusterOn(t, 3, network, inMemory, change)
@@ -113,7 +114,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 	}
 }
 
-// delayGreetings keeps the founders and the other nodes apart for a second. That is less than a founder waits for a
+// delayGreetings partitions the founders from the other nodes for one second, which is shorter than a founder waits for a
 // greeting.
 func (f *fleet) delayGreetings() {
 	founder := func(name string) bool {
@@ -123,8 +124,8 @@ func (f *fleet) delayGreetings() {
 	time.AfterFunc(time.Second, func() { f.net.setAdmits(nil) })
 }
 
-// startsRaftSoon reports whether the named node soon takes part in a registry, though it is no member of the one that
-// exists.
+// startsRaftSoon reports whether the named node starts Raft within four seconds. For a node that the existing registry cannot
+// have admitted, this means that it has bootstrapped a new one.
 func (f *fleet) startsRaftSoon(name string) bool {
 	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {
@@ -134,8 +135,8 @@ func (f *fleet) startsRaftSoon(name string) bool {
 	return false
 }
 
-// All three founders lose their disks, after the registry has moved on to n4 and n5. They must learn of it instead of
-// founding a new one: n1, still a member, catches up, and the removed n2 stays out.
+// All three founders lose their disks after n4 and n5 have taken over. The founders must discover the existing registry instead
+// of bootstrapping a new one: n1, still a member, catches up, and the removed n2 stays out.
 func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, passports, wipeFounders := replacedFounders(t, newNet(), waitsBeforeFounding(!guardOff))
@@ -184,8 +185,8 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 	})
 }
 
-// n1 is the only founder that is still a member. It hears its leader, but the leader does not hear it. n1
-// tells the other founders of the registry.
+// n1 is the only founder that is still a member. It receives the leader's messages, but cannot reach the leader. n1 must still
+// tell the other founders that the registry exists.
 func TestFounderTellsOtherFoundersOfExistingCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -201,7 +202,8 @@ func TestFounderTellsOtherFoundersOfExistingCluster(t *testing.T) {
 	})
 }
 
-// If the same node founds two registries after all, no entry of one may pass for an entry of the other.
+// Each bootstrap picks a different initial term. If a node does bootstrap twice, Raft then cannot mistake one registry's entries
+// for the other's.
 func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		seen := map[uint64]string{}
@@ -217,9 +219,8 @@ func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 	})
 }
 
-// A registry is restored from a backup, so its history parts from what it did after the backup. No entry of
-// one history may pass for an entry of the other. So a replica that kept its data ends, instead of showing a
-// mixture of both.
+// After a restore from a backup, a registry's history diverges from the writes that followed the backup. A replica that kept
+// those writes must exit, instead of serving a mixture of both histories.
 func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -254,7 +255,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 
 		f.createPassports("n1", 40)
 		r1.start()
-		// This fails if r1 has exited already.
+		// Ignore the error, because Join fails if r1 has already exited.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_ = f.leader().Join(ctx, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)

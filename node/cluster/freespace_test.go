@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// defaults is the configuration of a node that sets none.
+// defaults is a Config with all default values.
 var defaults = Config{}.withDefaults()
 
-// Below its reserve a node refuses writes, and answers reads.
+// When free disk space is below MinFree, a node rejects writes but still serves reads.
 func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -32,7 +32,7 @@ func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 	})
 }
 
-// sizedDisk is a disk whose free space a test sets.
+// sizedDisk is a fake disk with adjustable free space.
 type sizedDisk struct{ free atomic.Uint64 }
 
 func newSizedDisk(free uint64) *sizedDisk {
@@ -44,7 +44,8 @@ func newSizedDisk(free uint64) *sizedDisk {
 func (d *sizedDisk) Free(string) (uint64, error) { return d.free.Load(), nil }
 func (d *sizedDisk) Probe(string) error          { return nil }
 
-// stolenPassport creates a passport, lets its weaker key change it, and returns the recovery that undoes the change.
+// stolenPassport creates a passport and changes it with its weaker rotation key, as a thief would. It returns the passport and a
+// recovery operation that undoes the change.
 func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 	owner := &passport{key: testkit.Key()}
 	thief := &passport{key: testkit.Key()}
@@ -64,14 +65,15 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 	})
 }
 
-// As free space falls below the reserve, creates stop first, then status statements, and seals last.
+// As free space falls further below the reserve (MinFree), the leader rejects creates first, then status statements, and stops
+// sealing last.
 func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
 			disk := newSizedDisk(2 * defaults.MinFree)
 
-			// The fleet has the seed 1 and no witnesses.
+			// The arguments select seed 1 and no witnesses.
 			f := startFaultyFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
 			// setFree sets the free space to a percentage of the reserve.
 			setFree := func(percent uint64) {
@@ -91,7 +93,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			f.write("n1", founding)
 			_, newcomer := newPassport()
 
-			setFree(199)                // the next measurement is a second away
+			setFree(199)                // syncs with the disk measurements, which are a second apart
 			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
 			holder, recovery := f.stolenPassport()
 
@@ -101,7 +103,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			expect("a create", newcomer, registry.Unavailable)
 			expect("a status", activeStatus(t, company), nil)
 
-			// At 30 percent, statuses stop too. Seals go on, so records can still be proved.
+			// At 30 percent, status statements are rejected too. Sealing continues, so records can still be proved.
 			setFree(30)
 			expect("a status", activeStatus(t, company), registry.Unavailable)
 			f.mustSeal()
@@ -114,7 +116,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 				t.Error("seals continue below a quarter of the reserve")
 			}
 
-			// With space, the create succeeds.
+			// Once space is freed, the create succeeds.
 			setFree(200)
 			f.write("n1", newcomer)
 		})

@@ -12,10 +12,9 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// A leader is cut off with entries that no other node has. The next leader takes long to write its first
-// entry. Meanwhile it prepares a message for the deposed leader. The message does not reach as far as that
-// entry. But it is sent later, with a commit index that includes the entry. The deposed leader must not take
-// its own entries for committed because of that index.
+// A leader is cut off with entries that no other node has. The new leader is slow to write its first entry, and meanwhile
+// prepares an AppendEntries request for the deposed leader that does not include that entry. The request is sent later, with a
+// commit index that does include it. The deposed leader must not conclude from that index that its own entries are committed.
 func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overrulesTail(t, guardOff) != guardOff {
@@ -24,8 +23,8 @@ func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
 	})
 }
 
-// overrulesTail makes the next leader overrule entries that only n1 has. It reports whether n1 took them for
-// committed, which may happen only with the guard off.
+// overrulesTail makes a new leader overwrite entries that only n1 has. It reports whether n1 treated those entries as committed,
+// which may happen only with the guard off.
 func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	t.Helper()
 	network := newNet()
@@ -43,7 +42,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	f.waitAllUp()
 	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
-	f.mustSeal() // a follower that is held while it writes a seal could not vote
+	f.mustSeal() // a follower blocked while appending a seal could not vote
 
 	// Cut n1 off, block the others' logs, and let n1 append entries that only it has.
 	f.waitSettled()
@@ -79,13 +78,13 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 
 	releaseOther()
 	first := next.raft.LastIndex()
-	// The leader sends to n1 again and again, after longer and longer waits. It prepares each message before
-	// the wait, and sets its commit index after it. One wait lasts from about 3.5 s to 5.5 s after the election.
+	// The leader retries n1 with a growing backoff. It prepares each request before the backoff, and sets the request's commit
+	// index after it. One backoff lasts from about 3.5 s to 5.5 s after the election.
 	time.Sleep(4500 * time.Millisecond)
 	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
 
-	// Reconnect n1, so that the waiting message arrives.
+	// Reconnect n1, so that the prepared request arrives.
 	network.setAdmits(nil)
 
 	p, op := newPassport()

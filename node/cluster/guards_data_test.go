@@ -16,8 +16,8 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// One of three voters is dead. A fourth node joins that cannot be reached. If it voted at once, only two of
-// four voters would be left, which is no majority.
+// One of three voters is down, and an unreachable fourth node joins. If the new node became a voter at once, only two of four
+// voters would be up, which is not a quorum.
 func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, nil)
@@ -42,7 +42,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 			return f.leader().data.IsNonvoter("n4")
 		})
 
-		// Writes go on. Once n4 runs and has caught up, it gets its vote.
+		// Writes still succeed. Once n4 runs and has caught up, it becomes a voter.
 		f.write(name, op)
 		n4 := f.add("n4", false)
 		n4.start()
@@ -104,7 +104,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 			t.Error("a node without data runs Raft")
 		}
 
-		// When n1 is back, all get the write.
+		// Once n1 is back, all nodes get the write.
 		f.server("n1").start()
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.mustHavePassports(name, p)
@@ -116,9 +116,9 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 	})
 }
 
-// The log is truncated, and then the power fails. Each acknowledged write must be in the durable state or in the
-// log. It is not enough that a snapshot flushes the state: Raft's index of the snapshot counts barriers,
-// which the state never sees. So the log also refuses to be cut past the durable state.
+// The Raft log is truncated, and then the power fails. Each acknowledged write must survive in the durable state or in the Raft
+// log. Flushing the state for a snapshot is not enough, because Raft's snapshot index includes barrier entries, which the state
+// never sees. So the Raft log also refuses to be truncated past the durable state.
 func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -127,7 +127,7 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 		barriers       int
 		restarts       bool // the node can start after the power failure
 	}{
-		// "Flushed": a snapshot flushes the state. "Clamped": the log refuses a cut past the durable state.
+		// "Flushed" means that a snapshot flushes the state. "Clamped" means that truncation stops at the durable state.
 		{name: "guarded", barriers: 5, restarts: true},
 		{name: "not flushed, but clamped", disabledGuards: []func(*wiring){withoutSnapshotFlush}, barriers: 5, restarts: true},
 		{name: "not clamped, with barriers", disabledGuards: []func(*wiring){withoutLogGuard}, barriers: 5},

@@ -38,7 +38,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 			return err == nil && index > last
 		})
 
-		// Send it a heartbeat of the next term, in the name of n2.
+		// Send n1 a heartbeat for the next term that claims to come from n2.
 		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n2"), Addr: []byte(addressOf("n2"))}
 		answered := make(chan raft.AppendEntriesResponse, 1)
 		go func() {

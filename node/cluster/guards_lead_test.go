@@ -13,7 +13,7 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// applyIf returns change if on is set, and otherwise a change that does nothing.
+// applyIf returns change if on is true, and a no-op otherwise.
 func applyIf(on bool, change func(*Config)) func(*Config) {
 	if on {
 		return change
@@ -21,12 +21,11 @@ func applyIf(on bool, change func(*Config)) func(*Config) {
 	return func(*Config) {}
 }
 
-// stuckFor is how long an unguarded cluster must make no progress to count as stuck. Several elections fit in
-// it.
+// stuckFor is how long a cluster must make no progress to be considered stuck. It is long enough for several elections.
 const stuckFor = 3 * time.Second
 
-// mustMakeNoProgress ends an unguarded test. It requires that name leads all the time and that no write
-// succeeds.
+// mustMakeNoProgress checks that the cluster is stuck, as expected when a guard is off: the named node stays the leader, and no
+// write succeeds.
 func (f *fleet) mustMakeNoProgress(name string) {
 	f.t.Helper()
 	if why := f.progress(name); why != "" {
@@ -34,8 +33,8 @@ func (f *fleet) mustMakeNoProgress(name string) {
 	}
 }
 
-// progress watches a cluster that should be stuck with name as its leader. It returns what still goes on; ""
-// if nothing does.
+// progress watches a cluster that should be stuck with the named node as its leader. It describes the progress that it sees
+// within stuckFor, or returns "" if there is none.
 func (f *fleet) progress(name string) (why string) {
 	leader := f.server(name).node()
 	term := leader.raft.CurrentTerm()
@@ -78,8 +77,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 	})
 }
 
-// A scrub hangs while it holds the lock of the log. The node notices that, as it notices an append that
-// hangs.
+// A leader must detect an erasure scrub that hangs while holding the Raft log's lock, just as it detects a hung append.
 func TestLeaderWithHungScrubExits(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -91,7 +89,7 @@ func TestLeaderWithHungScrubExits(t *testing.T) {
 
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
-		leader.blockLog(t) // as a scrub does for its last part
+		leader.blockLog(t) // as an erasure scrub does in its final step
 		if guardOff {
 			f.mustMakeNoProgress(name)
 			return
@@ -110,8 +108,9 @@ func (f *fleet) mustExitAndBeReplaced(leader *node) {
 	f.mustHavePassports(other, p)
 }
 
-// When two messages to a follower may be in flight and the first is rejected, Raft's sender can wait for
-// ever. It does if it sends a third before it notices the rejection. When both are due, it chooses at random.
+// If two AppendEntries requests to a follower may be in flight and the first is rejected, Raft's replication goroutine can block
+// forever. This happens if it sends a third request before it notices the rejection. When both events are ready, it selects one
+// at random.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -136,10 +135,10 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		}
 
 		for range rounds {
-			// Let the follower reject entries, and hold its answers back until more messages are due.
+			// Make the follower reject entries, and delay its responses until the leader has more requests to send.
 			network.holdRaft(follower.cfg.Name, name)
-			follower.disk.full.Store(true) // it rejects entries
-			for range 4 {                  // two messages, and more that are due
+			follower.disk.full.Store(true) // makes the follower reject entries
+			for range 4 {                  // enough for two requests in flight, and more waiting
 				before := leader.raft.LastIndex()
 				leader.raft.Barrier(0)
 				testkit.Eventually(t, "the leader has one more entry", func() bool {
@@ -161,7 +160,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 					return
 				}
 			}
-			testkit.Eventually(t, "replication goes on", replicated) // a sender that hangs does so for ever
+			testkit.Eventually(t, "replication goes on", replicated) // a blocked replication goroutine never recovers
 
 			_, op := newPassport()
 			f.write(name, op)
@@ -174,8 +173,8 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	})
 }
 
-// The leader has told another node to take over, and gets no answer. Raft refuses writes for as long as that
-// lasts. The leader must notice it even when no client writes, and exit.
+// The leader sends TimeoutNow to its successor and gets no response. Raft rejects writes for as long as the transfer is pending.
+// The leader must detect this even when no client writes, and exit.
 func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -188,7 +187,7 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 		}
 
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
-			rewire(c, withoutRPCFilter) // the filter would give up on the answer
+			rewire(c, withoutRPCFilter) // the filter would time the request out
 			if guardOff {
 				c.TransferStall = time.Hour
 			}
@@ -213,7 +212,7 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 	})
 }
 
-// A node whose clock is wrong does not lead, and its clock does not set registry time.
+// A leader whose clock is wrong steps down, and registry time does not follow its clock.
 func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		const ahead = 5 * time.Minute
@@ -228,10 +227,10 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			}
 		})
 
-		// Hand leadership to n1. With the guard, it passes it on because of its clock.
+		// Transfer leadership to n1. With the guard on, n1 hands it over again because of its clock.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
-				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // or n1 would refuse
+				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // else n1 refuses
 				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)

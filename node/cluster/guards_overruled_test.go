@@ -12,9 +12,8 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// A deposed leader deletes its own entries, because the next leader has others in their place. At that moment
-// its disk is full: the deletion succeeds, and the write of the new entries fails.
-// The node must exit, and catch up after a restart.
+// A deposed leader deletes its uncommitted entries, because they conflict with the new leader's. Its disk fills up at that
+// moment, so the deletion succeeds but writing the new entries fails. The node must exit, and catch up after a restart.
 func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -29,7 +28,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		f.createPassports("n1", 3)
 		n1 := f.makeLeader("n1")
 
-		// Cut off, n1 appends entries that are never committed.
+		// While it is isolated, n1 appends entries that are never committed.
 		network.isolate("n1")
 		before := n1.raft.LastIndex()
 		for range 3 {

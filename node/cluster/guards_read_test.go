@@ -16,13 +16,13 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// startDeposedLeader makes n1 believe for ten seconds that it leads, while another node leads in fact. That node has
-// acknowledged an update of p which n1 does not know. Raft's messages to n1 are held back; calls between
-// nodes pass.
+// startDeposedLeader returns a cluster in which n1 believes for ten seconds that it leads, although another node has been
+// elected. The new leader has acknowledged an update of p that n1 lacks. Raft messages to n1 are held back, while other RPCs
+// between nodes pass.
 //
-// In production this happens when the leader's process or machine was stopped and resumes: it notices last
-// that its lease is over. Here n1 has a long lease instead. beforeElection is called when Raft's messages to n1 are
-// already held back and no other node has been elected yet. change takes a guard of n1 out, or does nothing.
+// In production this happens when the leader's process or machine is paused and then resumes, before it notices that its lease
+// has expired. Here n1 has a long lease instead. beforeElection is called once Raft messages to n1 are held back, but before
+// another node is elected. change modifies n1's configuration, usually to disable a guard.
 func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	return startDeposedLeaderWith(t, func(name string, c *Config) {
@@ -36,7 +36,7 @@ func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(
 func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeElection func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	network := newNet()
-	network.timeout = time.Minute // what was held back arrives, however late
+	network.timeout = time.Minute // held messages never time out
 	f = startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		change(name, c)
 		if name == "n1" {
@@ -50,7 +50,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	p, op := newPassport()
 	f.write("n1", op)
 	f.waitSettled()
-	n1.pauseFollow(t) // its own questions would use up the answers that a test holds back
+	n1.pauseFollow(t) // the loop's term queries would consume the responses that a test holds back
 	if err := n1.ReadIndex(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	return f, n1, p
 }
 
-// pauseFollow stops the loop in which a node keeps its freshness, until resume is called or the test ends.
+// pauseFollow pauses the loop that updates the node's freshness, until resume is called or the test ends.
 func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	_ = n.freshness.mu.Acquire(context.Background(), 1)
 	resume = sync.OnceFunc(func() { n.freshness.mu.Release(1) })
@@ -77,8 +77,8 @@ func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	return resume
 }
 
-// openQuestions has an entry for each voter that the node is asking to confirm its leadership. The value is
-// the number of callers that wait for the next question.
+// openQuestions returns the voters to which the node has a term query in flight, to confirm its leadership. Each value is the
+// number of callers waiting for the next query to that voter.
 func (n *node) openQuestions() map[string]int {
 	q := &n.reads.termQueries
 	q.mu.Lock()
@@ -110,8 +110,8 @@ func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	})
 }
 
-// A leader that was stopped finds answers to old heartbeats in its buffers. They must not confirm that it
-// leads.
+// A paused leader finds responses to old heartbeats in its buffers when it resumes. They must not be accepted as confirmation
+// that it still leads.
 func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, p := startDeposedLeader(t, applyIf(guardOff, confirmedByRaft), func(f *fleet, n1 *node) {
@@ -132,7 +132,7 @@ func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 	})
 }
 
-// A node that wrongly believes that it leads must not refuse an operation because it lacks the one before it.
+// A deposed leader must not reject an operation as invalid merely because it lacks the preceding operation.
 func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, _, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
@@ -150,8 +150,7 @@ func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 	})
 }
 
-// A node that wrongly believes that it leads must not refuse a change of members because it lacks the one
-// before it.
+// A deposed leader must not reject a membership change as invalid merely because it missed the preceding change.
 func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, _ := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
@@ -168,8 +167,8 @@ func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 	})
 }
 
-// A leader is stopped with all that runs in it. Another is elected and acknowledges a write. Then the first
-// one resumes, part by part, with Raft last. The staleness that it reports must be true.
+// A leader's process is paused, while another node is elected and acknowledges a write. The old leader then resumes one component
+// at a time, Raft last. It must never understate its staleness.
 func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) { applyIf(guardOff, skipLeaderConfirmation)(c) })

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// A series of failed transfers does not count as one transfer that hangs, which would make the leader exit.
+// A series of failed transfers must not be mistaken for a single hung transfer, which would make the leader exit.
 func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -39,7 +39,8 @@ func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	})
 }
 
-// Raft refuses writes while it waits for the next leader to catch up, and a node that is down never does.
+// A transfer to a stopped node is rejected up front. Raft blocks writes while it waits for the successor to catch up, and a
+// stopped node never would.
 func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _, s := startWithStoppedFollower(t, nil)
@@ -101,8 +102,8 @@ func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 	})
 }
 
-// The successor never answers, and the transport's time-out is longer than a transfer may hang. The transfer must fail
-// early enough for the leader to keep running and accept writes.
+// The successor never responds, and the transport's timeout is longer than TransferStall. The transfer must fail early enough for
+// the leader to keep running and accept writes.
 func TestTransferToSilentNodeDoesNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

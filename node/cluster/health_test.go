@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// injectFaultUntilDetected gives a host a fault, and waits until its node knows of it.
+// injectFaultUntilDetected injects a fault into the named host, and waits until its node has detected the fault.
 func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault) *node {
 	f.injectFault(name, fault)
 	n := f.server(name).node()
@@ -20,12 +20,12 @@ func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault)
 	return n
 }
 
-// A follower with a nearly full disk stays ready, but gets leadership neither by a transfer nor by an election.
+// A follower with a nearly full disk stays ready, but does not become the leader, either by transfer or by election.
 func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 3, 1, false, nil) // three voters, seed 1, no witnesses
 		n1 := f.makeLeader("n1")
-		time.Sleep(n1.cfg.ReportWait) // n2 forgets that it was asked for its report
+		time.Sleep(n1.cfg.ReportWait) // lets the leader's last report request to n2 expire
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
 		if w := n2.FaultWarnings(); n2.Ready() != nil || len(w) != 1 ||
 			!strings.Contains(w[0].Error(), "unable to lead: this node's disk is nearly full") {
@@ -46,7 +46,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 			}
 		}
 
-		// After its fault has ended, a node counts as impaired for a while.
+		// A node stays impaired for a while after its fault has cleared.
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
 		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
@@ -55,7 +55,8 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	})
 }
 
-// Only the unhealthy node can win the election. It passes its entries on, and then the leadership.
+// If only an unhealthy node has the newest entries, it must still win the election, so that it can replicate them before it hands
+// over leadership.
 func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 3, 1, false, nil)
@@ -70,7 +71,7 @@ func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	})
 }
 
-// A busy machine is slow for seconds at a time, and not for long on end.
+// A few seconds of slowness at a time are normal on a busy machine, and must not make the leader unhealthy.
 func TestBriefSlownessDoesNotMakeNodeUnhealthy(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

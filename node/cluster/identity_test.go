@@ -26,15 +26,14 @@ func (s *server) copyDir() string {
 	return to
 }
 
-// moveTo gives a stopped node another directory.
+// moveTo changes the data directory of a stopped server.
 func (s *server) moveTo(dir string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dir = dir
 }
 
-// mustRefuseToStart starts a node, and requires that it refuses to start with an error that contains each part of
-// why.
+// mustRefuseToStart starts the node, and requires it to fail with an Invalid error that contains every string in why.
 func (s *server) mustRefuseToStart(why ...string) {
 	s.f.t.Helper()
 	s.start()
@@ -48,8 +47,8 @@ func (s *server) mustRefuseToStart(why ...string) {
 	s.halt()
 }
 
-// A node refuses to start on another node's data. If it voted with them, it could elect a leader that lacks
-// acknowledged entries.
+// A node refuses to start on another node's data. If it voted based on that data, it could elect a leader that lacks acknowledged
+// entries.
 func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -86,8 +85,8 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	})
 }
 
-// A node whose machine was rolled back to an older image must be readmitted before it votes. The others remember how
-// far it had come. Otherwise it would vote as if it had never acknowledged the later entries.
+// A node whose machine was rolled back to an older image must be readmitted before it votes. Otherwise it would vote as if it had
+// never acknowledged the later entries. Its peers detect the rollback because they record its progress.
 func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -150,7 +149,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		f.net.holdRaft("n3", "*") // n3 cannot be elected
 		f.net.holdRaft("*", "n3")
 		n3.start()
-		testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could continue
+		testkit.Eventually(t, "n3 answers", func() bool { // without n3, the rollback would go unnoticed
 			f.net.mu.Lock()
 			defer f.net.mu.Unlock()
 			return f.net.nodes["n3"] != nil
@@ -166,15 +165,15 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 			})
 		}
 
-		// This is what the operator does: the node that holds most is recovered alone. The other two have
-		// forgotten entries, so they are no majority with which it could continue.
+		// As an operator would, recover the node with the newest data. The other two nodes have lost entries, so they do not
+		// count as a running majority that would block the recovery.
 		n3.halt()
 		n3.recover()
 		f.mustHavePassports("n3", all...)
 	})
 }
 
-// mustKnowProgressOf waits until one node (name) remembers how far the data of another one (other) reach now.
+// mustKnowProgressOf waits until the node called name has recorded the current high-water mark of the node called other.
 func (f *fleet) mustKnowProgressOf(name, other string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {
@@ -184,7 +183,7 @@ func (f *fleet) mustKnowProgressOf(name, other string) {
 	})
 }
 
-// The data come from another registry, where a node had the same name. They are refused.
+// A node refuses to start on the data of a node with the same name in another registry.
 func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -206,7 +205,8 @@ func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 	})
 }
 
-// The directory of an earlier release has no stamp. The first start stamps it with the name of this node.
+// A data directory from an earlier release has no identity stamp. The first start stamps it with this node's name, after which no
+// other node can use it.
 func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -214,7 +214,7 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Write a log as an earlier release did, in term 5. "a" is the name that open gives to a node by default.
+		// Write a Raft log in term 5, as an earlier release did. "a" is the default node name in open.
 		path := filepath.Join(dir, "raft", raftlog.FileName)
 		old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 		if err != nil {
@@ -244,7 +244,7 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 	})
 }
 
-// All nodes were off, and one does not come back. The others do not wait for what it knows.
+// After all nodes were shut down, two of them restart without waiting to hear from the third.
 func TestTwoOfThreeStartWithoutTheThird(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// cutLogs makes the states of all running nodes durable, and truncates their logs.
+// cutLogs flushes the state of every running node, and truncates its Raft log.
 func (f *fleet) cutLogs() {
 	f.t.Helper()
 	for _, s := range f.servers {
@@ -32,7 +32,7 @@ func (f *fleet) cutLogs() {
 	}
 }
 
-// triggerReader is a reader that calls do once, as soon as it has returned a certain number of bytes (at).
+// triggerReader calls do once, after r.at bytes have been read.
 type triggerReader struct {
 	io.Reader
 	at, read int
@@ -68,13 +68,12 @@ func (r bitFlipReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A node was away for longer than the log reaches back. It gets the whole state, however the first attempt
-// ends.
+// A node that was down for longer than the Raft log reaches back receives a snapshot, even if the first attempt to send it fails.
 func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		// first is the fault that hits the first snapshot stream, after a part of it was sent.
+		// first injects a fault partway through the first snapshot stream.
 		first func(f *fleet, from string, r *triggerReader) error
 		disk  func(string) vfs.FS
 	}{
@@ -103,7 +102,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			tripped := make(chan struct{})
 			var receiver atomic.Pointer[node]
 			network.onInstall = func(from, to string, data io.Reader) io.Reader {
-				for f.server("n3").node() == nil && t.Context().Err() == nil { // it is just being opened
+				for f.server("n3").node() == nil && t.Context().Err() == nil { // n3 is still starting
 					time.Sleep(time.Millisecond)
 				}
 				receiver.Store(f.server("n3").node())
@@ -134,7 +133,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			f.server("n3").start()
 			if tt.first != nil {
 				<-tripped
-				if f.server("n3").err() != nil { // n3 crashed: it starts on its old state
+				if f.server("n3").err() != nil { // n3 crashed, so restart it on its old state
 					f.server("n3").start()
 				}
 				network.clearFaults()
@@ -148,21 +147,21 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 				t.Error("precondition not met: nothing was installed")
 			}
 
-			// Until the receiver exits, Raft may ask it for entries that only the installed state covers. The
-			// node must not take them for lost.
+			// Until the receiving node exits to reopen its state, Raft may request entries that only the installed snapshot
+			// covers. The node must not treat them as lost.
 			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
 				t.Errorf("after the install, HeldByState = %d, want at least %d", held, installed)
 			}
 			n3.mustHaveNoLogGap(t)
 
-			f.server("n3").crash(vfs.CrashCloneCfg{}) // what was installed must be durable
+			f.server("n3").crash(vfs.CrashCloneCfg{}) // the installed snapshot must be durable
 			f.server("n3").start()
 			f.mustHavePassports("n3", all...)
 		})
 	}
 }
 
-// skipStartupTruncation keeps in the log of a node whatever should be deleted from it before Raft runs.
+// skipStartupTruncation disables the truncation of the Raft log that a node performs before it starts Raft.
 func skipStartupTruncation(c *Config) {
 	open := c.withDefaults().OpenLog
 	running := new(atomic.Bool)
@@ -186,8 +185,8 @@ func (f noTruncateFile) DeleteRange(first, last uint64) error {
 	return f.File.DeleteRange(first, last)
 }
 
-// A deposed leader has a long tail of entries that were never committed. The state that it is sent ends in
-// the middle of this tail. The tail must be deleted.
+// A deposed leader has a long tail of uncommitted entries, and receives a snapshot whose index falls inside that tail. The tail
+// must be deleted.
 func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
@@ -208,7 +207,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Cut off, n1 appends up to 300 entries that are never committed.
+		// While it is isolated, n1 appends up to 300 entries that are never committed.
 		committed := n1.raft.LastIndex()
 		for range 300 {
 			n1.raft.Apply(data, 0)
@@ -218,7 +217,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		// The others write fewer entries and truncate their logs, so that n1 needs a snapshot.
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
-		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
+		f.net.refuse("n1") // otherwise a pending request could deliver all entries to n1, and no snapshot would be sent
 		for range 10 {     // adds one entry each time
 			p, op := newPassport()
 			f.write(other.cfg.Name, op)
@@ -256,10 +255,9 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 	})
 }
 
-// A deposed leader has truncated its log where its state ends. Behind that come two entries of its own, which were
-// never committed. The next leader overrules them, but its state ends where that of the deposed leader does,
-// so it does not help to send it. Nothing is committed without the deposed leader, because the third node is
-// down.
+// A deposed leader has truncated its Raft log up to its applied index. Only two uncommitted entries of its own follow, which the
+// new leader must overwrite. Sending a snapshot would not help, because both states end at the same index. The third node is
+// down, so nothing commits until the deposed leader has caught up.
 func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
@@ -328,16 +326,16 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 	})
 }
 
-// The first message of a new leader has no entries. It names the last entry of the leader's log, which may be
-// the last one of the receiver's state.
-// Raft cannot find that entry if the log was cut there. So the filter compares it with the state, and on a match sets
-// PrevLogEntry to 0, which turns Raft's own comparison off. It also lowers the commit index to that entry.
+// A new leader's first AppendEntries request is empty. Its PrevLogEntry is the end of the leader's Raft log, which may be the
+// receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares it with the
+// state instead, and on a match sets PrevLogEntry to 0, which disables Raft's own check. The filter also lowers the commit index
+// to that entry.
 func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
 		for _, termOffset := range []uint64{0, 1} {
-			for again := true; again; { // an entry may be applied meanwhile
+			for again := true; again; { // repeat if an entry was applied meanwhile
 				index, term := n.data.State.Applied()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
 				passes := filter.Accept(raft.RPC{Command: q})
@@ -353,7 +351,7 @@ func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 	})
 }
 
-// Two of three nodes are lost for ever. The third is recovered alone, and others join it.
+// Two of three nodes are permanently lost. The third is recovered alone, and new nodes join it.
 func TestRecoverFromLostMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

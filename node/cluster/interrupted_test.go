@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// A restore that was killed at any stage can be repeated, and its directory is recognised as incomplete. Otherwise a
-// start could bootstrap another registry there, or neither a start nor a restore would accept the directory.
+// After a restore is killed at any stage, its directory is recognised as incomplete and the restore can be repeated. Otherwise a
+// node could bootstrap a new registry there, or the directory would be unusable for both a start and a restore.
 func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)
@@ -92,7 +92,7 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)
 		f.createPassports("n1", 200)
 		n1 := f.server("n1")
-		n1.halt() // flushes
+		n1.halt() // flushes the state to table files
 		tables, err := filepath.Glob(filepath.Join(n1.dir, "state*", "*.sst"))
 		if err != nil || len(tables) == 0 {
 			t.Fatalf("got %v, %v, want tables of the state", tables, err)

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// childDir names an environment variable. If it is set, the test binary is a node that writes until it is
-// killed.
+// childDir is the environment variable that turns the test binary into a child process: a node that writes to the given directory
+// until it is killed.
 const childDir = "DCANN_CLUSTER_TEST_CHILD"
 
 func TestMain(m *testing.M) {
@@ -39,8 +39,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child writes without end. It flushes, truncates the log, erases and scrubs as often as it can, so that a kill
-// may interrupt any of these. It prints "have ID HEAD INDEX" for each acknowledged write, and
+// child runs a node that writes until it is killed. It flushes, truncates the Raft log, erases records and runs erasure scrubs as
+// often as it can, so that a kill may interrupt any of these. It prints "have ID HEAD INDEX" for each acknowledged write, and
 // "gone ID - INDEX" for each acknowledged erasure.
 func child(dir string) error {
 	n, err := open(context.Background(), dir, func(c *Config) {
@@ -129,13 +129,13 @@ func (n *node) eraseForEver() error {
 			if err := n.Scrub(context.Background()); err != nil {
 				return err
 			}
-			_ = n.data.NoteScrubbed(0) // the next Scrub works again, so that the kill may interrupt it
+			_ = n.data.NoteScrubbed(0) // forces the next Scrub to do real work, which the kill may interrupt
 		}
 	}
 }
 
-// A child process writes to one directory and is killed, four times over. Every write and erasure that it acknowledged must
-// be there afterwards.
+// A child process that writes to a data directory is killed and restarted four times. Every write and erasure that it
+// acknowledged must survive.
 func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	const rounds = 4
@@ -178,8 +178,8 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Logf("%d rounds: %d records, %d erased", rounds, len(have), len(gone))
 }
 
-// runAndKill runs a child on dir for a while, and kills it. It records in have and gone what the child
-// acknowledged, and returns the highest index of these.
+// runAndKill runs a child process on dir for a while, and kills it. It records the acknowledged writes in have and the
+// acknowledged erasures in gone, and returns the highest Raft index among them.
 func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, gone map[registry.ID]bool) (index uint64) {
 	t.Helper()
 	exe, err := os.Executable()
@@ -191,7 +191,7 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	cmd.Env = append(os.Environ(), childDir+"="+dir)
 	p := proc.Start(t, cmd)
 
-	// The kill comes when the child has erased a record, while it scrubs or soon after.
+	// Kill the child shortly after its first erasure, so that it is likely to be in an erasure scrub.
 	if err := p.Await(t.Context(), testkit.Condition("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
 		t.Fatal(err)
 	}
@@ -217,8 +217,8 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	return index
 }
 
-// checkNoLogGapOnDisk checks what a killed node left: no gap between state and log, and the log or the state reaches
-// the last acknowledged index.
+// checkNoLogGapOnDisk checks the files of a killed node. There must be no gap between the state and the Raft log, and one of the
+// two must reach the last acknowledged index.
 func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 	t.Helper()
 	st, err := state.Open(filepath.Join(dir, "state"), state.Options{ReadOnly: true, CacheBytes: 1 << 20})

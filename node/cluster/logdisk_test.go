@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// openQuickLog opens a log that is never synced, so that the machine's disk does not slow the tests. An append takes
-// a millisecond instead, in which other things can happen.
+// openQuickLog opens a Raft log without fsync, so that the real disk does not slow the tests. Each append sleeps for a
+// millisecond instead, which lets other goroutines interleave with it.
 func openQuickLog(path string) (raftlog.File, error) {
 	o := boltlog.Options(1 << 20)
 	o.NoSync, o.NoGrowSync = true, true
@@ -37,19 +37,19 @@ type quickDisk struct{ health.LocalDisk }
 
 func (quickDisk) Probe(string) error { return nil }
 
-// onRealDisk gives a node the log of production, which is synced.
+// onRealDisk configures a node with the production Raft log, which uses fsync, and the real disk probes.
 func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, health.LocalDisk{} }
 
-// logDisk is the disk of a Raft log, whose faults the test chooses.
+// logDisk injects disk faults into a Raft log.
 type logDisk struct {
-	hangs   gate                   // shut while appends hang, in their last step
-	ending  atomic.Int64           // appends that have come to this step
-	full    atomic.Bool            // appends find no space
+	hangs   gate                   // when shut, appends block just before they return
+	ending  atomic.Int64           // number of appends waiting at hangs
+	full    atomic.Bool            // makes appends fail with ENOSPC
 	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
-	sparse  atomic.Bool            // the next look at the file finds a GiB of free pages
+	sparse  atomic.Bool            // makes the next FreeBytes call report 1 GiB
 }
 
-// attach makes a node keep its log on this disk.
+// attach configures a node to keep its Raft log on d.
 func (d *logDisk) attach(c *Config) {
 	if c.Disk == nil {
 		c.Disk = quickDisk{}
@@ -64,7 +64,7 @@ func (d *logDisk) attach(c *Config) {
 	}
 }
 
-// diskFile is a file on a logDisk.
+// diskFile wraps a Raft log file with the faults of its logDisk.
 type diskFile struct {
 	raftlog.File
 	disk *logDisk
@@ -96,14 +96,13 @@ func (f *diskFile) FreeBytes() int64 {
 	return 0
 }
 
-// blockAppends makes appends to the log of a node hang, until release is called or the test ends. The node still
-// answers heartbeats. Entries that need this node for their majority are not committed.
+// blockAppends makes appends to n's Raft log hang until release is called or the test ends. The node still responds to
+// heartbeats, but entries that need it for a quorum are not committed.
 func (n *node) blockAppends(t testing.TB) (release func()) {
 	return n.disk.hangs.shut(t)
 }
 
-// blockLog blocks every use of a node's log, as a disk that hangs does, until release is called or the test
-// ends.
+// blockLog simulates a hung disk by blocking all access to n's Raft log, until release is called or the test ends.
 func (n *node) blockLog(t testing.TB) (release func()) {
 	seized := make(chan struct{})
 	free := make(chan struct{})
@@ -140,7 +139,7 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 	return first, last
 }
 
-// store writes entries of one term to a log.
+// store appends entries with the indexes from..to (inclusive) and the given term to s.
 func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	t.Helper()
 	var logs []*raft.Log
@@ -152,7 +151,7 @@ func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	}
 }
 
-// newLog makes an empty log. The test fails when the log ends its node.
+// newLog opens an empty Raft log on disk. The test fails if the log reports a fatal error.
 func newLog(t *testing.T, disk *logDisk) *raftlog.Log {
 	t.Helper()
 	c := Config{OpenLog: openQuickLog}

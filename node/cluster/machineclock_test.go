@@ -18,8 +18,8 @@ func (steadyClock) Boot() string               { return "first" }
 // fakeClock is a machine clock on which a test simulates clock steps, suspensions and reboots.
 type fakeClock struct {
 	machine steadyClock
-	ahead   atomic.Int64 // ns by which the wall clock was put forward
-	asleep  atomic.Int64 // ns of suspension: the wall clock and the time since boot went on
+	ahead   atomic.Int64 // nanoseconds by which the wall clock is ahead
+	asleep  atomic.Int64 // nanoseconds spent suspended, which advance both Now and SinceBoot
 	boots   atomic.Int64 // number of boots since the test began
 }
 
@@ -31,7 +31,7 @@ func (c *fakeClock) SinceBoot() time.Duration {
 	return c.machine.SinceBoot() + time.Duration(c.asleep.Load())
 }
 
-// Boot returns another value after each boot.
+// Boot returns an ID that changes with each boot.
 func (c *fakeClock) Boot() string { return time.Duration(c.boots.Load()).String() }
 
 // clockAheadBy returns a clock that has been ahead by the given duration since boot.

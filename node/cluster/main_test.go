@@ -11,8 +11,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(300) // each start of a node leaves megabytes
-	// A fleet stands still while one of its nodes waits for the disk, so more run at once than there are processors.
+	debug.SetGCPercent(300) // each node start leaves megabytes of garbage
+	// A fleet's virtual time stops while any of its nodes waits for the disk, so run more tests in parallel than there are cores.
 	_ = flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0)))
 	m.Run()
 }

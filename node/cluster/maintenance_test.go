@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// growLog writes one operation again and again, until the log holds more than size bytes.
+// growLog appends the same operation repeatedly, until the Raft log is larger than size bytes.
 func (n *node) growLog(t *testing.T, size int64) {
 	t.Helper()
 	_, op := newPassport()
@@ -30,8 +30,8 @@ func (n *node) growLog(t *testing.T, size int64) {
 	}
 }
 
-// waitForMaintenance waits until a node that flushes all the time has done its maintenance twice. At least one of the two
-// has looked at all that the log held before.
+// waitForMaintenance waits for two maintenance passes, so that at least one has seen the Raft log's current contents. The node
+// must have a very short FlushInterval.
 func (n *node) waitForMaintenance(t *testing.T) {
 	t.Helper()
 	for range 2 {
@@ -41,14 +41,14 @@ func (n *node) waitForMaintenance(t *testing.T) {
 	}
 }
 
-// waitDurable waits until the state holds durably what is applied now.
+// waitDurable waits until all entries applied so far are durable in the state.
 func (n *node) waitDurable(t *testing.T) {
 	t.Helper()
 	applied := n.AppliedIndex()
 	testkit.Eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
 }
 
-// Each write becomes durable in the state without an explicit flush, because FlushInterval passes.
+// The state is flushed every FlushInterval, so each write becomes durable without an explicit flush.
 func TestStateIsFlushedPeriodically(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })
@@ -60,8 +60,8 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 	})
 }
 
-// While a snapshot is sent to another node, and until that node asks for the entries after it, the log keeps
-// these entries, even beyond its size limit. A larger limit still holds.
+// While a snapshot is being sent, and until the receiver fetches the entries that follow it, the Raft log keeps those entries
+// even if it exceeds LogBytes. A larger limit, SnapshotLogFactor times LogBytes, still applies.
 func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
@@ -98,7 +98,7 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes
+		n.machine.Snapshots().KeepLogFor(time.Hour) // longer than the test can take
 		mustKeep("after a snapshot was sent")
 		n.machine.Snapshots().KeepLogFor(0)
 		mustCut("after that")

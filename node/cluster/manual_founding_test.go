@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The nodes found a registry only while an operator requests it, here at n1. Without that request, one wiped node still
-// rejoins by itself, but three wiped nodes wait instead of founding a second registry.
+// With manual bootstrap, the nodes create a registry only while an operator requests it, here at n1. Without a request, a single
+// wiped node still rejoins by itself, but three wiped nodes wait instead of bootstrapping a second registry.
 func TestManualFoundingDoesNotRepeatAfterAllDisksAreLost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var requested atomic.Bool

@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A new node votes once it has caught up. A replica never votes. Both hold all data. Any member can be asked
-// to join them.
+// A new voter is promoted once it has caught up, while a replica never is. Both receive all data. Any member accepts the join
+// request.
 func TestNodesJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -41,7 +41,7 @@ func TestNodesJoin(t *testing.T) {
 			f.mustHavePassports(s.name, all...)
 		}
 
-		// n4 votes by now. If r1 were promoted at all, it would have been before n4.
+		// n4 is a voter by now. r1 joined earlier, so a wrong promotion of r1 would already show.
 		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
 		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 			t.Errorf("voters: got %v, want n1 to n4", v)
@@ -73,8 +73,8 @@ func TestNodesJoin(t *testing.T) {
 	})
 }
 
-// A node that votes is a voter, whatever its settings say. The overview shows it as a voter, and it does not
-// start with settings that make it a replica.
+// The Raft configuration decides whether a node is a voter, not the node's settings. A voter that is configured as a replica
+// still appears as a voter in the overview, and refuses to start.
 func TestVoterDoesNotStartAsReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -84,7 +84,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		f.waitSettled()
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
-		sent.Replica = true // an earlier release started with such settings, and reported this
+		sent.Replica = true // as reported by earlier releases, which started with such settings
 		leader.reports.Put("n2", report.Received{Report: sent, At: time.Now()})
 		o := leader.localOverview()
 		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 ||
@@ -108,7 +108,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 	})
 }
 
-// A node that was joined moves to another address, and is joined again.
+// A member that is not a founder can move to a new address by joining again.
 func TestJoinUpdatesMemberAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -126,8 +126,8 @@ func TestJoinUpdatesMemberAddress(t *testing.T) {
 	})
 }
 
-// Nodes look for a founding node where their settings say that it is. So a join with another address is
-// refused. It would report a move that does not happen.
+// Nodes always reach a founder at the address in their settings. A join that gives a founder a new address is therefore rejected,
+// because it would report success without any effect.
 func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -176,13 +176,13 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 		}
 		leader := f.waitSettled()
 		asked := f.server(f.followers(leader)[0]).node()
-		testkit.Eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
+		testkit.Eventually(t, "another leads", func() bool { // an attempt fails if an append is too slow
 			return asked.TransferLeadership(timeoutContext(t), "") == nil && f.leader() != leader
 		})
 	})
 }
 
-// Nodes can be removed while a majority of the others is alive. The leader can be removed too.
+// A node, including the leader, can be removed as long as a majority of the remaining voters is alive.
 func TestNodesAreRemoved(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -213,7 +213,7 @@ func TestNodesAreRemoved(t *testing.T) {
 			t.Errorf("the voters are %v, want %s", v, others[0])
 		}
 
-		// A removed node says that its state grows stale, instead of answering from the past.
+		// A removed node reports growing staleness, instead of serving old data as fresh.
 		removed := f.server(name).node()
 		testkit.Eventually(t, "the removed node grows stale", func() bool {
 			age, known := removed.Staleness()
@@ -247,7 +247,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		second := f.followers(leader)[0]
 		f.server(second).crash(vfs.CrashCloneCfg{})
 		dead := time.Now()
-		for time.Since(dead) < leader.cfg.RemoveDeadAfter+2*time.Second { // nothing may happen
+		for time.Since(dead) < leader.cfg.RemoveDeadAfter+2*time.Second { // check that no removal happens
 			if len(leader.voters()) != 3 {
 				t.Fatalf("voters: got %v, want three to remain", leader.voters())
 			}
@@ -268,7 +268,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 	})
 }
 
-// Every node answers with what the leader knows of all nodes.
+// Every node serves the leader's overview of all members.
 func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
@@ -300,7 +300,7 @@ func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	})
 }
 
-// n1 has a report of n2 from its first term as the leader.
+// When n1 leads again, its overview must omit the report that n2 sent during n1's first term.
 func TestOverviewOmitsReportsOfEarlierTerms(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -335,7 +335,7 @@ func TestLostVotersAndLeaderless(t *testing.T) {
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		awaitLost(true, "n2", "n3")
 
-		// After a restart, the count agrees at once with the reason why the node is not ready.
+		// After a restart, LostVoters must list both nodes as soon as networkCause names them.
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n1").start()
 		testkit.Eventually(t, "a cause that names both", func() bool {
@@ -385,8 +385,8 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 	})
 }
 
-// An operator's request to remove a node was cut off. The operator repeated it, and joined the node again
-// after that. Then the first request arrived. It must not remove the node once more.
+// An operator's request to remove a node is delayed in transit. The operator repeats it, and later joins the node again. When the
+// first request finally arrives, it must not remove the node a second time.
 func TestStaleMembershipChangeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

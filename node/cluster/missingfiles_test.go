@@ -38,7 +38,7 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer func() { _ = errors.Join(c.Close(), st.Close()) }() // nothing can be saved
+			defer func() { _ = errors.Join(c.Close(), st.Close()) }() // errors are expected: the files are gone
 			if err := c.WaitReady(t.Context()); err != nil {
 				t.Fatal(err)
 			}

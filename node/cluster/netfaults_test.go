@@ -14,17 +14,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// faultyNet is a Network that changes the answers and the requests that a node gets from the other nodes.
-// With it, a test disables a guard that relies on them.
+// faultyNet wraps a Network to tamper with the requests and responses that a node receives from its peers. Tests use it to
+// disable guards that rely on those messages.
 type faultyNet struct {
 	peerrpc.Network
 	// call replaces Links.Call. own is the node's own handler for calls.
 	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error)
-	// request changes the requests from other nodes; nil: they stay as they are
+	// request rewrites incoming requests. It may be nil.
 	request func(method string, request []byte) []byte
 }
 
-// Connect implements Network.
 func (n faultyNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		if n.request != nil {
@@ -48,7 +47,8 @@ func (l faultyLinks) Call(ctx context.Context, name, method string, request []by
 	return l.net.call(ctx, l.Links, l.own, name, method, request)
 }
 
-// skipLeaderConfirmation makes a node confirm its leadership to itself.
+// skipLeaderConfirmation makes a node answer its own leadership confirmation requests, instead of sending them to the other
+// voters.
 func skipLeaderConfirmation(c *Config) {
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer,
 		name, method string, request []byte) ([]byte, error) {
@@ -59,8 +59,8 @@ func skipLeaderConfirmation(c *Config) {
 	}}
 }
 
-// confirmedByRaft makes a node confirm its leadership by Raft's VerifyLeader, which counts answers from the
-// past.
+// confirmedByRaft makes a node confirm its leadership with Raft's VerifyLeader, which also accepts responses to earlier
+// heartbeats.
 func confirmedByRaft(c *Config) {
 	var running atomic.Pointer[raft.Raft]
 	start := c.withDefaults().StartRaft
@@ -89,10 +89,10 @@ func confirmedByRaft(c *Config) {
 	}}
 }
 
-// confirmedEarly makes a voter's answer count also for the callers that came while it was in flight. It
-// begins when the test has stored the asking node in reader.
+// confirmedEarly reuses a voter's confirmation for callers that arrived while the request was in flight, which is unsafe. It
+// takes effect once the test stores the querying node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
-	var early sync.Map // by voter, the answer that serves for the next question too
+	var early sync.Map // voter name → response to reuse for the next query
 	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
 		name, method string, request []byte) ([]byte, error) {
 		if method != peerrpc.MethodConfirm {
@@ -110,8 +110,8 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	return func(c *Config) { c.Net = faultyNet{Network: c.Net, call: call} }
 }
 
-// skipAdmission lets a node without data run Raft with its vote, as soon as one other node has data. No leader
-// is asked.
+// skipAdmission lets a node without data start as a voter as soon as any other node has data, without being admitted by the
+// leader.
 func skipAdmission(c *Config) {
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
 		name, method string, request []byte) ([]byte, error) {
@@ -121,15 +121,15 @@ func skipAdmission(c *Config) {
 		answer, err := links.Call(ctx, name, method, request)
 		var hello startup.HelloReply
 		if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
-			hello.Founded = true // a node without data counts for the majority in verifyReach
+			hello.Founded = true // makes a node without data count toward the majority at startup
 			return peerrpc.Reply(hello, nil)
 		}
 		return answer, err
 	}}
 }
 
-// clockTrusted makes a node believe its clock: the others seem to have the same time, and an operator seems
-// to confirm it.
+// clockTrusted disables a node's clock checks. Its peers appear to have the same time, and an operator appears to have confirmed
+// its clock.
 func clockTrusted(c *Config) {
 	own := c.Clock
 	if own == nil {

@@ -15,11 +15,11 @@ import (
 type pipe struct {
 	net      *memNet
 	from, to string
-	answers  bool // carries answers, to the node that opened the connection
+	answers  bool // carries responses to the node that dialled
 	waiting  []segment
 	size     int
-	closed   bool      // by the writer; the reader still gets what waits
-	broken   bool      // the reader gets nothing more
+	closed   bool      // closed by the writer; the reader can still drain the buffered data
+	broken   bool      // reset; all reads and writes fail
 	changed  sync.Cond // signals a change to the reader and the writer
 }
 
@@ -31,7 +31,7 @@ func (n *memNet) newPipe(from, to string, answers bool) *pipe {
 	return p
 }
 
-// wait waits for a change, or for the first of the given times that is not zero. The caller holds the lock.
+// wait blocks until the pipe changes, or until the earliest of the non-zero times. The caller holds the network's lock.
 func (p *pipe) wait(times ...time.Time) {
 	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) > 0 {
@@ -59,7 +59,7 @@ type segment struct {
 	at   time.Time // when it arrives
 }
 
-// pipeBytes is how many bytes may wait in a pipe before its writer blocks.
+// pipeBytes is the size of a pipe's buffer. Write blocks when it is full.
 const pipeBytes = 64 << 10
 
 // memConn is one end of a connection.
@@ -79,7 +79,7 @@ func (c *memConn) Read(b []byte) (int, error) {
 			return 0, errors.New("connection reset")
 		case !c.readBy.IsZero() && !now.Before(c.readBy):
 			return 0, os.ErrDeadlineExceeded
-		case p.blocked(): // wait for the link
+		case p.blocked(): // wait until the link is unblocked
 		case len(p.waiting) > 0 && !p.waiting[0].at.After(now):
 			k := copy(b, p.waiting[0].data)
 			p.waiting[0].data = p.waiting[0].data[k:]
@@ -124,7 +124,6 @@ func (c *memConn) Write(b []byte) (int, error) {
 	}
 }
 
-// Close implements net.Conn.
 func (c *memConn) Close() error {
 	n := c.in.net
 	n.mu.Lock()

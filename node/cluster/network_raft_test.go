@@ -13,15 +13,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// memListener is the stream layer of Raft's transport. Its Close breaks Raft's connections and leaves calls
-// alone.
+// memListener is the in-memory stream layer of Raft's transport. Closing it breaks Raft's connections, but does not affect other
+// RPCs.
 type memListener struct {
 	*memLinks
 	once  sync.Once
 	ended chan struct{}
 }
 
-// Close implements net.Listener. It also breaks all Raft connections of this node.
+// Close stops the listener, and breaks all of this node's Raft connections.
 func (l *memListener) Close() error {
 	l.once.Do(func() { close(l.ended) })
 	l.net.mu.Lock()
@@ -32,10 +32,8 @@ func (l *memListener) Close() error {
 	return nil
 }
 
-// Addr implements net.Listener.
 func (l *memListener) Addr() net.Addr { return memAddr(l.name) }
 
-// Accept implements net.Listener.
 func (l *memListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.accept:
@@ -46,7 +44,7 @@ func (l *memListener) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-// guardedConn is an accepted connection that ends when its sender is refused, as in package node.
+// guardedConn is an accepted connection that returns EOF once its sender is no longer allowed, as in package node.
 type guardedConn struct {
 	*memConn
 	accepts func(from string) bool
@@ -60,7 +58,6 @@ func (c guardedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Dial implements raft.StreamLayer.
 func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -93,13 +90,13 @@ func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	return &memConn{in: back, out: there}, nil
 }
 
-// memTransport is Raft's own transport, with hooks for what it sends.
+// memTransport wraps raft.NetworkTransport with test hooks for outgoing RPCs.
 type memTransport struct {
 	*raft.NetworkTransport
 	links *memLinks
 }
 
-// hook precedes each message but AppendEntries. It takes a random moment, so that votes come in any order.
+// hook runs before each RPC except AppendEntries. It sleeps for a random time, so that votes can arrive in any order.
 func (t *memTransport) hook(id raft.ServerID, rpc string) error {
 	time.Sleep(rand.N(time.Millisecond))
 	if t.links.net.onRPC == nil {
@@ -108,7 +105,6 @@ func (t *memTransport) hook(id raft.ServerID, rpc string) error {
 	return t.links.net.onRPC(t.links.name, string(id), rpc)
 }
 
-// AppendEntries implements raft.Transport.
 func (t *memTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	if n := t.links.net; len(q.Entries) > 0 && n.dropsEntries != nil && n.dropsEntries(t.links.name) {
 		time.Sleep(n.timeout)
@@ -117,7 +113,6 @@ func (t *memTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 	return t.NetworkTransport.AppendEntries(id, target, q, a)
 }
 
-// AppendEntriesPipeline implements raft.Transport.
 func (t *memTransport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err == nil {
@@ -128,7 +123,7 @@ func (t *memTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Serve
 	return p, err
 }
 
-// closePipelines closes all pipelines of Raft's messages. Raft itself cannot end one that hangs.
+// closePipelines closes all AppendEntries pipelines, because Raft cannot close one that is blocked.
 func (n *memNet) closePipelines() {
 	n.mu.Lock()
 	all := slices.Clone(n.pipelines)
@@ -138,7 +133,6 @@ func (n *memNet) closePipelines() {
 	}
 }
 
-// TimeoutNow implements raft.Transport.
 func (t *memTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, q *raft.TimeoutNowRequest, a *raft.TimeoutNowResponse) error {
 	if err := t.hook(id, "TimeoutNow"); err != nil {
 		return err
@@ -146,7 +140,6 @@ func (t *memTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, q
 	return t.NetworkTransport.TimeoutNow(id, target, q, a)
 }
 
-// RequestVote implements raft.Transport.
 func (t *memTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
 	if err := t.hook(id, "RequestVote"); err != nil {
 		return err
@@ -154,7 +147,6 @@ func (t *memTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, 
 	return t.NetworkTransport.RequestVote(id, target, q, a)
 }
 
-// RequestPreVote implements raft.WithPreVote.
 func (t *memTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	if err := t.hook(id, "RequestPreVote"); err != nil {
 		return err
@@ -162,12 +154,11 @@ func (t *memTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 	return t.NetworkTransport.RequestPreVote(id, target, q, a)
 }
 
-// InstallSnapshot implements raft.Transport.
 func (t *memTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
 	if err := t.hook(id, "InstallSnapshot"); err != nil {
 		return err
 	}
-	time.Sleep(20 * time.Millisecond) // or a state that is sent again and again would stop the clock
+	time.Sleep(20 * time.Millisecond) // otherwise endless snapshot retries would freeze virtual time
 	if t.links.net.onInstall != nil {
 		data = t.links.net.onInstall(t.links.name, string(id), data)
 	}

@@ -20,16 +20,15 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// memNet is a network in memory whose faults the test chooses. Raft runs over its own stream transport, so
-// everything but the sockets is production code. Calls between nodes are function calls with copied bytes. As
-// with TCP, data sent on a connection over a cut link are neither lost nor delivered. They arrive when the
-// link is mended, unless one side has given up the connection. All names are names of nodes. All methods are
-// safe for concurrent use.
+// memNet is an in-memory network with fault injection. Raft runs over its own stream transport, so everything but the sockets is
+// production code. Other RPCs between nodes ("calls") are function calls with copied bytes. As with TCP, data sent over a cut
+// link is buffered, and arrives when the link is restored, unless either side has closed the connection. Endpoints are identified
+// by node name. All methods are safe for concurrent use.
 type memNet struct {
-	maxInFlight int           // limit of Raft messages in flight to one node
-	timeout     time.Duration // limit of a dial, a call, and one Raft message
-	latency     time.Duration // of every message, beside the delay of its link
-	log         *fleetLog     // is told of each change of a link
+	maxInFlight int           // maximum Raft RPCs in flight to one node
+	timeout     time.Duration // applies to each dial, call and Raft RPC
+	latency     time.Duration // added to every message, on top of its link's delay
+	log         *fleetLog     // records each change to a link
 
 	// onRPC, if set before the nodes start, is called before a node sends a Raft message that is not
 	// AppendEntries. It may block. If it returns an error, the message is not sent and Raft gets the error.
@@ -39,11 +38,11 @@ type memNet struct {
 	// call is not sent and the caller gets the error.
 	onCall func(from, to, method string, request []byte) error
 
-	// onInstall, if set before the nodes start, wraps the state that one node sends to another.
+	// onInstall, if set before the nodes start, wraps each snapshot stream that one node sends to another.
 	onInstall func(from, to string, data io.Reader) io.Reader
 
 	mu      sync.Mutex
-	changed sync.Cond // signals a change to all that wait for a link
+	changed sync.Cond // wakes the goroutines that wait for a link
 	links   map[[2]string]*link
 	nodes   map[string]*memLinks // only nodes that are up
 	pipes   map[*pipe]bool
@@ -52,17 +51,18 @@ type memNet struct {
 
 	dropsEntries func(from string) bool // may be nil; set before a node starts
 
-	// hidesRefusal says whether a node gets no error number for a refused connection. It may be nil, and is called with mu held.
+	// hidesRefusal reports whether a node's "connection refused" errors should omit ECONNREFUSED. It may be nil, and is called
+	// with mu held.
 	hidesRefusal func(from string) bool
 
-	admits func(at, from string) bool // whether node at accepts calls and connections of node from
+	admits func(at, from string) bool // reports whether node "at" accepts calls and connections from node "from"
 }
 
-// link is one direction between two nodes.
+// link holds the injected faults for one direction between two nodes.
 type link struct {
 	cut                       bool
 	rejects                   bool    // refuses new connections and calls, as a firewall can
-	holdRequests, holdAnswers bool    // hold back Raft's requests or answers
+	holdRequests, holdAnswers bool    // hold back Raft's requests or responses
 	loss                      float64 // probability that a call is lost, or a connection breaks at a write
 	delay                     time.Duration
 }
@@ -80,7 +80,7 @@ func newNet() *memNet {
 	return n
 }
 
-// change changes the links from one node to another. "*" stands for every node that has ever been up.
+// change applies do to the links from one node to another. "*" matches every node that has ever been up.
 func (n *memNet) change(from, to string, do func(*link)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -111,8 +111,8 @@ func (n *memNet) link(from, to string) *link {
 	return l
 }
 
-// cutOneWay stops everything from one node to another. New connections fail in both directions, since a
-// connection needs both.
+// cutOneWay blocks all traffic from one node to another. New connections fail in both directions, because the handshake needs
+// both.
 func (n *memNet) cutOneWay(from, to string) { n.change(from, to, func(l *link) { l.cut = true }) }
 
 func (n *memNet) cut(a, b string) {
@@ -120,7 +120,7 @@ func (n *memNet) cut(a, b string) {
 	n.cutOneWay(b, a)
 }
 
-// isolate cuts a node from all others.
+// isolate cuts the links between a node and all other nodes.
 func (n *memNet) isolate(name string) { n.cut(name, "*") }
 
 // reconnect undoes cuts between two nodes, either of which may be "*".
@@ -132,15 +132,16 @@ func (n *memNet) reconnect(a, b string) {
 // clearFaults undoes all faults of the links.
 func (n *memNet) clearFaults() { n.change("*", "*", func(l *link) { *l = link{} }) }
 
-// setAdmits makes nodes refuse nodes that they do not know, as package node does in production.
+// setAdmits sets the function that decides which peers a node accepts, like the admission check in package node. nil accepts all
+// peers.
 func (n *memNet) setAdmits(admits func(at, from string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.admits = admits
 }
 
-// refuse breaks the connections of a node, and makes it and all others refuse each other. Unlike with isolate,
-// nothing waits on its way. It undoes all faults of the links. setAdmits(nil) ends it.
+// refuse breaks a node's connections, and makes that node and all others reject each other until setAdmits(nil). Unlike isolate,
+// it leaves no messages buffered in transit. It also clears all link faults.
 func (n *memNet) refuse(name string) {
 	n.setAdmits(func(at, from string) bool { return at != name && from != name })
 	n.mu.Lock()
@@ -159,8 +160,7 @@ func (n *memNet) reject(name string) {
 	n.breakPipes(name)
 }
 
-// admitted returns an error if one node (at) refuses another (from). It is called without mu held, since the
-// function that it asks may use the network.
+// admitted returns an error if node "at" rejects node "from". The caller must not hold mu, because n.admits may use the network.
 func (n *memNet) admitted(at, from string) error {
 	n.mu.Lock()
 	admits := n.admits
@@ -180,8 +180,8 @@ func (n *memNet) delay(from, to string, d time.Duration) {
 	n.change(from, to, func(l *link) { l.delay = d })
 }
 
-// holdRaft holds back Raft's requests and answers from one node to another, until clearFaults. releaseAnswers lets
-// the answers through before that.
+// holdRaft holds back Raft's requests and responses from one node to another until clearFaults. releaseAnswers releases only the
+// responses.
 func (n *memNet) holdRaft(from, to string) {
 	n.change(from, to, func(l *link) { l.holdRequests, l.holdAnswers = true, true })
 }
@@ -190,7 +190,7 @@ func (n *memNet) releaseAnswers(from, to string) {
 	n.change(from, to, func(l *link) { l.holdAnswers = false })
 }
 
-// answersHeld counts the connections on which an answer of Raft waits.
+// answersHeld returns the number of connections with an undelivered Raft response.
 func (n *memNet) answersHeld(from, to string) (count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -202,7 +202,7 @@ func (n *memNet) answersHeld(from, to string) (count int) {
 	return count
 }
 
-// blocked reports whether the link holds back what is in the pipe. The caller holds mu.
+// blocked reports whether the pipe's link is cut or holds back the pipe's messages. The caller holds the network's lock.
 func (p *pipe) blocked() bool {
 	l := p.net.link(p.from, p.to)
 	held := l.holdRequests
@@ -212,7 +212,7 @@ func (p *pipe) blocked() bool {
 	return p.from != p.to && (l.cut || held)
 }
 
-// of returns the network as one node sees it. Other nodes reach this node at address.
+// of returns the named node's view of the network. Other nodes reach that node at address.
 func (n *memNet) of(name, address string) peerrpc.Network { return &memPort{n, name, address} }
 
 type memPort struct {
@@ -220,7 +220,6 @@ type memPort struct {
 	name, address string
 }
 
-// Connect implements Network.
 func (p *memPort) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	n := p.net
 	n.mu.Lock()
@@ -239,8 +238,8 @@ func (p *memPort) Connect(address func(string) (string, bool), answer peerrpc.An
 	return l, nil
 }
 
-// crash takes a node off the network at once, like a power failure. Its Links stay dead. A new node with the
-// same name may connect.
+// crash disconnects a node abruptly, like a power failure. Its existing Links never work again, but a new node with the same name
+// may connect.
 func (n *memNet) crash(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -284,7 +283,6 @@ func (n *memNet) breakPipes(name string) {
 	n.changed.Broadcast()
 }
 
-// Close implements Links.
 func (l *memLinks) Close() error {
 	l.net.mu.Lock()
 	l.disconnect()
@@ -293,7 +291,6 @@ func (l *memLinks) Close() error {
 	return nil
 }
 
-// Transport implements Links.
 func (l *memLinks) Transport() (raft.Transport, error) {
 	return &memTransport{links: l, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider:   l,
@@ -306,7 +303,6 @@ func (l *memLinks) Transport() (raft.Transport, error) {
 	})}, nil
 }
 
-// ServerAddr implements raft.ServerAddressProvider.
 func (l *memLinks) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if _, ok := l.addressOf(string(id)); !ok {
 		return "", fmt.Errorf("the address of node %s is not known", id)
@@ -329,7 +325,6 @@ func (l *memLinks) reach(name string) (*memLinks, error) {
 	return nil, fmt.Errorf("%s (%q): %w", name, address, syscall.ECONNREFUSED)
 }
 
-// Call implements Links.
 func (l *memLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if l.net.onCall != nil {
 		if err := l.net.onCall(l.name, name, method, request); err != nil {
@@ -359,7 +354,7 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 	}
 
 	answered := make(chan outcome, 1)
-	go func() { // its context ends when Call returns, and so when either node goes down
+	go func() { // ctx is cancelled when Call returns, for example because either node went down
 		defer other.answering.Done()
 		reply, err := other.answer(ctx, l.name, method, slices.Clone(request))
 		answered <- outcome{slices.Clone(reply), err}
@@ -378,8 +373,8 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 	return nil, errors.New("connection lost")
 }
 
-// pass lets one message through the link between two nodes. It waits while the link is cut, and fails if the
-// link loses the message.
+// pass simulates sending one message over the link between two nodes. It blocks while the link is cut, and fails if the message
+// is lost.
 func (l *memLinks) pass(ctx context.Context, from, to string) error {
 	n := l.net
 	n.mu.Lock()

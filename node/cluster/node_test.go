@@ -28,7 +28,7 @@ type node struct {
 	dir  string
 	disk *logDisk
 
-	users  *semaphore.Weighted // each call of use takes one, and closeState takes all
+	users  *semaphore.Weighted // use acquires one unit, and closeState acquires all
 	closed bool                // the state is closed
 }
 
@@ -38,7 +38,7 @@ func newNode(c *Cluster, st *state.Store, dir string, disk *logDisk) *node {
 	return &node{Cluster: c, st: st, dir: dir, disk: disk, users: semaphore.NewWeighted(maxUsers)}
 }
 
-// use calls do unless the state is closed, and reports whether it did. The state stays open meanwhile.
+// use calls do while keeping the state open. If the state is already closed, it skips do and returns false.
 func (n *node) use(do func()) bool {
 	_ = n.users.Acquire(context.Background(), 1)
 	defer n.users.Release(1)
@@ -48,20 +48,20 @@ func (n *node) use(do func()) bool {
 	return !n.closed
 }
 
-// leader returns the name of the leader that the node knows, or "".
+// leader returns the name of n's current leader, or "" if n knows of none.
 func (n *node) leader() string { return n.raft.LeaderName() }
 
-// members returns the latest configuration that the node knows.
+// members returns n's latest Raft configuration.
 func (n *node) members() raft.Configuration { return n.raft.Members() }
 
-// cutLog makes the state durable, and truncates the log to the given number of entries.
+// cutLog flushes the state, and truncates the Raft log to its last keep entries.
 func (n *node) cutLog(keep uint64) error {
 	_ = n.compactor.Compacting.Acquire(context.Background(), 1)
 	defer n.compactor.Compacting.Release(1)
 	return n.compactor.Truncate(keep)
 }
 
-// smallState are the options of a state that is cheap to open.
+// smallState configures a state with a small cache and memtable, which is cheap to open.
 var smallState = state.Options{CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
 
 // open starts a node on dir. It does not wait until the node is ready.
@@ -105,7 +105,7 @@ func (n *node) closeState() error {
 	return n.st.Close()
 }
 
-// start opens a node, and waits until it is ready and has a policy. The end of the test closes it.
+// start opens a node, and waits until it is ready and has a policy. The node is closed when the test ends.
 func start(t testing.TB, dir string, change func(*Config)) *node {
 	t.Helper()
 	return startWith(t, dir, smallState, change)
@@ -150,7 +150,8 @@ func (n *node) restart(t *testing.T, change func(*Config)) *node {
 // accreditation returns the key that signs the policies and status statements of all test registries.
 var accreditation = sync.OnceValue(func() jws.PrivateKey { return testkit.Key() })
 
-// prepare waits until n is ready and gives it a first policy with wide quotas and a short recovery window.
+// prepare waits until n is ready. If the registry has no policy yet, it sets one with generous quotas and a short recovery
+// window.
 func (n *node) prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -178,7 +179,7 @@ func (n *node) prepare(ctx context.Context) error {
 	return err
 }
 
-// passport is a wallet with one passport. It signs operations, and remembers the newest that was accepted.
+// passport is a minimal wallet for one passport. It signs operations, and tracks the newest accepted one as head.
 type passport struct {
 	key  jws.PrivateKey
 	id   registry.ID
@@ -210,7 +211,7 @@ func (p *passport) record(keyID string) *registry.Record {
 	}
 }
 
-// spare returns a new public key that signs nothing.
+// spare returns a new public key whose private key is discarded.
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
 // next signs an operation that follows the head. It does not change the head; setHead does.
@@ -265,7 +266,7 @@ func (n *node) mustHaveNoLogGap(t testing.TB) {
 	}
 }
 
-// WaitReady returns nil as soon as Bounded does. It returns an error when ctx ends, the node closes or the node fails.
+// WaitReady blocks until the node can serve bounded reads. It returns an error if ctx ends, or if the node closes or fails.
 func (c *Cluster) WaitReady(ctx context.Context) error {
 	ticker := time.NewTicker(2 * time.Millisecond)
 	defer ticker.Stop()

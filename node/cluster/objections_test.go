@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// withoutPage is a witness that has no monitoring page.
+// withoutPage wraps a witness's handler so that its monitoring page returns 404.
 func withoutPage(h http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
@@ -29,10 +29,10 @@ func withoutPage(h http.Handler) http.HandlerFunc {
 	}
 }
 
-// growLogPast writes until the log is longer than size, and waits until the node has tried to publish that.
+// growLogPast writes until the registry's log is longer than size, and waits until the node has tried to publish the new entries.
 func (n *node) growLogPast(t *testing.T, size int64) {
 	t.Helper()
-	for range 3 { // each seal follows the attempt to publish the one before
+	for range 3 { // a new seal implies that the node tried to publish the previous one
 		for more := true; more; more = n.st.NextPosition() <= uint64(size) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
@@ -41,8 +41,8 @@ func (n *node) growLogPast(t *testing.T, size int64) {
 	}
 }
 
-// A node is started from an old copy of its data, after its witness has cosigned a longer log. The node must not sign a
-// second history, even if the witness tells only its size, has an outdated monitoring page, or is down at first.
+// A node is started from an old copy of its data, after its witness has cosigned a longer log. The node must not sign a fork,
+// even if the witness reports only the log's size, has an outdated monitoring page, or is down at first.
 func TestRolledBackNodeSignsNoFork(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
@@ -137,8 +137,8 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 	})
 }
 
-// A witness objects when it knows a checkpoint that the log lacks. No leader signs until the operator overrules
-// it.
+// A witness that has seen a checkpoint which the log lacks raises an objection. No leader may then sign checkpoints until the
+// operator overrules the objection.
 func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1) // the witnesses w0 and w1, and a quorum of one
@@ -163,7 +163,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 			t.Fatalf("%d checkpoints were signed since the objection, want 0 and a hint at the command overrule", ws.signatures()-signed)
 		}
 
-		// Overruling the objecting witness, w0, at a follower lets the leader sign again.
+		// The leader signs again after the operator overrules w0's objection at a follower.
 		ws.servers[0].Answer(claimsLongerLog)
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
@@ -183,7 +183,8 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	})
 }
 
-// An overruling lasts only until the witness cosigns again. Its next objection, in the second round, counts anew.
+// An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness, here in the second
+// iteration, stops publishing again.
 func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
@@ -231,7 +232,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 			}
 		}
 
-		f.server("n3").halt() // the configuration is no longer that of the founders
+		f.server("n3").halt() // readmitting n3 replaces the bootstrap Raft configuration
 		f.server("n3").wipe()
 		f.server("n3").start()
 		f.waitForVote("n3")
@@ -260,7 +261,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 			}
 		})
 
-		// The witness now tells a size at which this history has a seal too, as the lost one may.
+		// Make the witness report a log size at which the new history has a seal, as the lost history might also have had.
 		var size int64
 		for size <= lostSize {
 			f.createPassports(f.leader().cfg.Name, 1)
@@ -285,7 +286,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 	})
 }
 
-// waitForVote waits until a node that was wiped has the state and its vote.
+// waitForVote waits until a wiped node has received the state and is a voter again.
 func (f *fleet) waitForVote(name string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" votes again", func() bool {
@@ -298,8 +299,8 @@ func (f *fleet) waitForVote(name string) {
 	})
 }
 
-// The witness cosigns a checkpoint, but its answer is lost, so only the signer, n1, knows that checkpoint. Later leaders
-// must not take it for a sign of a rollback, whatever becomes of n1.
+// The witness cosigns a checkpoint, but its response is lost, so n1, which signed it, is the only node that knows of it. Later
+// leaders must not mistake that checkpoint for evidence of a rollback, whatever happens to n1.
 func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {

@@ -10,11 +10,12 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// A node's own fault explains why a write has failed, and must not hide that the write may have been stored.
+// If a node fails while a write is in flight, the error must still say that the outcome is unknown, because the write may have
+// been stored. Only later writes are rejected with the node's fault as their cause.
 func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		strike  func(*testing.T, *node)
-		refusal cause.Cause // of a write that comes afterwards
+		refusal cause.Cause // expected cause for a write submitted after the fault
 	}{
 		"full disk": {refusal: cause.DiskFull, strike: func(t *testing.T, n *node) {
 			n.disk.full.Store(true)
@@ -27,13 +28,13 @@ func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				n := start(t, t.TempDir(), nil)
-				w := n.newWrites() // its proposer does not run
+				w := n.newWrites() // its proposer is not started, so the write stays pending
 				failed := make(chan error)
 				go func() { failed <- w.Propose(timeoutContext(t), w.leadership.Leading(), state.TickProposal()) }()
 				<-w.proposer.queue
 				tc.strike(t, n)
 
-				// A follower of any release resends a write only if its leader says NotWritten.
+				// Followers of every release resend a write only if the leader's error has NotWritten set.
 				if p := peerrpc.ProblemOf(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NotWritten {
 					t.Errorf("the proposed write: got %+v, want an unknown outcome", p)
 				}

@@ -13,7 +13,7 @@ func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
 	tests := []struct {
 		name      string
 		expected  int
-		parseTime time.Duration // of the expected writes, which all turn out to be invalid
+		parseTime time.Duration // time to parse the expected writes, which all turn out to be invalid
 		want      time.Duration
 	}{
 		{"a lone write", 0, 0, 0},
@@ -33,7 +33,7 @@ func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
 			if _, err := n.Submit(t.Context(), op); err != nil {
 				t.Fatal(err)
 			}
-			const appendTime = time.Millisecond // of quickFile
+			const appendTime = time.Millisecond // the delay in quickFile.StoreLogs
 			if waited := time.Since(began) - appendTime; waited != test.want {
 				t.Errorf("%s: the write waited %v, want %v", test.name, waited, test.want)
 			}
@@ -41,7 +41,8 @@ func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
 	})
 }
 
-// The writes come from their signature checks one by one, and Raft is faster than they are.
+// Writes finish their signature checks one at a time, more slowly than Raft commits them. The proposer must still collect them
+// into one batch.
 func TestBatchFillsFromBacklog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := startIdle(t)
@@ -88,7 +89,7 @@ func TestInvalidForwardedWriteLeavesBacklog(t *testing.T) {
 	})
 }
 
-// startIdle starts a leader, and lets the bubble's clock pass the times of its first entries.
+// startIdle starts a single-node cluster, and advances virtual time until its startup entries are done.
 func startIdle(t *testing.T) *Cluster {
 	n := start(t, t.TempDir(), nil)
 	time.Sleep(time.Second)

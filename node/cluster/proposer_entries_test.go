@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// splitBatch divides a batch into several Raft entries. Storing them must cost Bolt at most a quarter more bytes in pages
-// than the commands have.
+// When splitBatch divides a batch into several Raft entries, Bolt must allocate at most 1.25 times the commands' size in pages to
+// store them.
 func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	const (
 		batches      = 20
@@ -46,7 +46,7 @@ func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	}
 }
 
-// endedApply is the future of an entry whose outcome is known.
+// endedApply is a raft.ApplyFuture that has already completed.
 type endedApply struct {
 	raft.ApplyFuture
 	results []state.Result
@@ -75,7 +75,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 			}
 		}
 
-		p := start(t, t.TempDir(), nil).newProposer() // it does not run
+		p := start(t, t.TempDir(), nil).newProposer() // not started
 		p.slots <- struct{}{}                         // a batch in flight holds one slot
 		p.finish(entries)
 

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// keyModule is a checkpoint key in hardware. It remembers what it signs, and can be switched off.
+// keyModule is a fake hardware security module for the checkpoint key. It records what it signs, and can be switched off.
 type keyModule struct {
 	jws.Signer
 	signed operatorMessages
@@ -35,12 +35,12 @@ func (m *keyModule) Sign(text []byte) ([]byte, error) {
 	return m.Signer.Sign(text)
 }
 
-// configure lets a node sign with m.
+// configure makes a node use m as its checkpoint key.
 func (m *keyModule) configure(_ string, c *Config) {
 	c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
 }
 
-// mustPublish waits until all running nodes have one checkpoint, which covers the whole journal.
+// mustPublish waits until all running nodes have published the same checkpoint, and it covers the registry's whole log.
 func (f *fleet) mustPublish() (p *state.Publication) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
@@ -66,7 +66,7 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 			t.Errorf("the archive has the checkpoint %q (%v), want one of the origin %s", h.Published, err, old.Origin)
 		}
 
-		f.server(f.leader().cfg.Name).halt() // two of three go on publishing
+		f.server(f.leader().cfg.Name).halt() // the remaining two nodes keep publishing
 		f.createPassports(f.leader().cfg.Name, 3)
 		if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
 			t.Fatalf("want the next leader to extend the log under the same origin, got:\n%s", newer.Note)
@@ -90,8 +90,8 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 	})
 }
 
-// While the checkpoint key is unusable, the node accepts writes and tells the operator. It publishes them when the key is
-// back.
+// While the checkpoint key is unusable, the node still accepts writes, and warns the operator. It publishes the writes once the
+// key works again.
 func TestWritesContinueWhileSigningFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -128,8 +128,8 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 	})
 }
 
-// bitFlipFSM is a state machine whose memory flips a bit in the seed of each batch with an operation. So its
-// leaves have other commitments than those of the other nodes.
+// bitFlipFSM simulates memory corruption by flipping a bit in the seed of each batch that contains an operation. The node's log
+// leaves then have different commitments from those of the other nodes.
 type bitFlipFSM struct{ raft.BatchingFSM }
 
 func (m bitFlipFSM) ApplyBatch(logs []*raft.Log) []any {
@@ -145,8 +145,8 @@ func (m bitFlipFSM) ApplyBatch(logs []*raft.Log) []any {
 	return m.BatchingFSM.ApplyBatch(logs)
 }
 
-// A node with a wrong root never gets it signed. As a leader, it ends when it asks the others. As a follower,
-// it ends when their checkpoint comes.
+// A wrong root hash is never signed. A leader with a wrong root exits when it compares the root with its followers. A follower
+// with a wrong root exits when it receives the leader's checkpoint.
 func TestNodeWithWrongRootHashExits(t *testing.T) {
 	t.Parallel()
 	for _, leader := range []string{"n1", "n2"} {
@@ -177,7 +177,7 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 	}
 }
 
-// Only n3 has no checkpoint key. It warns of that while it is still a follower.
+// n3, the only node without a checkpoint key, must warn about it while it is still a follower.
 func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// expectLines waits until a lasting change must have been logged, and counts the lines of the fleet that have a text.
+// expectLines sleeps for wait, and then checks that each text occurs in the fleet's log the wanted number of times.
 func (f *fleet) expectLines(wait time.Duration, want map[string]int) {
 	f.t.Helper()
 	time.Sleep(wait)
@@ -62,7 +62,8 @@ func TestLogNamesLeadersAndLostMembers(t *testing.T) {
 	})
 }
 
-// A node that has missed the entry which removes it still takes itself for a voter, and all its pings are refused.
+// A node that missed its own removal entry still believes that it is a voter, and all its pings are rejected. It must log that it
+// was removed, not that the members are unreachable.
 func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -79,7 +80,8 @@ func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
 	})
 }
 
-// The members' settings still list a removed founder, so its connections are accepted, and only its Raft messages are refused.
+// The members' settings still list a removed founder, so they accept its connections and reject only its Raft messages. They log
+// this at INFO, and warn only if the messages continue.
 func TestRemovedFounderCausesWarningOnlyIfItKeepsCalling(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -104,7 +106,7 @@ func TestRemovedFounderCausesWarningOnlyIfItKeepsCalling(t *testing.T) {
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=INFO msg="removed sender refused" on=n2`: 1, `msg="sender refused"`: 0})
 
-		f.server("n1").halt() // an idle node makes the virtual minutes cheap
+		f.server("n1").halt() // an idle node simulates ten minutes quickly
 		time.Sleep(10 * time.Minute)
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=WARN msg="sender refused" on=n2`: 1})

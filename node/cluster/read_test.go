@@ -81,7 +81,7 @@ func TestWaitIndex(t *testing.T) {
 	})
 }
 
-// watchedContext tells when somebody waits for its end.
+// watchedContext calls waits whenever Done is called, so that a test can tell that a caller is about to block.
 type watchedContext struct {
 	context.Context
 	waits func()
@@ -92,8 +92,8 @@ func (c watchedContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// Closing a node ends the readers that wait for an index. The next state opens only when all readers of this one have
-// ended, so a waiting reader could keep a follower away until it needed yet another snapshot.
+// Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old one have
+// finished, so a blocked reader could keep a follower offline until it needed yet another snapshot.
 func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -117,7 +117,7 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
-		// The node may take leadership again meanwhile. Then the test tries again.
+		// Retry if the node replaced the faked leadership record in the meantime.
 		for past := (*lifecycle.LeaderTerm)(nil); past == nil || n.leadership.current.Load() != past; {
 			past = &lifecycle.LeaderTerm{Term: n.raft.CurrentTerm() - 1}
 			n.leadership.current.Store(past)
@@ -138,8 +138,8 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 	})
 }
 
-// The cluster must settle with the longest lease that is allowed. With a longer one, no node would ever answer a bounded
-// read.
+// The cluster must settle, and so serve bounded reads, with the longest allowed lease. With a longer lease, no node would ever
+// serve them.
 func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -150,8 +150,8 @@ func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	})
 }
 
-// A restarted node reports a staleness of at least two leases, because what it hears from the leader can be that old.
-// If it counted from its own start, it would serve bounded reads even with leases that are too long for them.
+// A restarted node reports a staleness of at least two leases, because a message from the leader can be that old. If it measured
+// staleness from its own start, it would serve bounded reads even when the lease is too long to allow them.
 func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second

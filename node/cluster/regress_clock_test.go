@@ -31,7 +31,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
-			// Neither the end of the node nor an election by chance may hide what this test is about.
+			// Long timeouts keep an exit of the leader, or a spurious election, from masking a missing retry.
 			c.TransferStall = time.Hour
 			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
@@ -46,7 +46,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		testkit.Eventually(t, "the node tries to hand over", func() bool { return tried.Load() > 0 })
 		testkit.Eventually(t, "the node may not propose", func() bool { return leader.leadership.Leading() == nil })
 
-		// With the clock and the network mended, writes work through every node.
+		// Once the clock and the network are fixed, writes succeed through every node.
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)
 		for _, s := range f.servers {
@@ -57,12 +57,12 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 	})
 }
 
-// The clock of a leader jumps, and the clocks are compared only later. If registry time followed the jump, it
-// could never go back, and operations signed by a right clock would be refused.
+// The leader's clock jumps between two clock comparisons with its peers. Registry time must not follow the jump, because it can
+// never go back, and operations signed with a correct clock would then be rejected.
 func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
-			// The run with guardOff disables the check of clocks, and must show the damage.
+			// guardOff disables the clock check, and expects the failure.
 			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {
@@ -128,7 +128,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 
 		n1 := f.makeLeader("n1")
 
-		// With a wrong clock and no way to hand over, n1 rightly blames its clock.
+		// While its clock is wrong and it cannot transfer leadership, n1 correctly reports its clock as the cause.
 		transfersLost.Store(true)
 		machine.ahead.Store(int64(time.Hour))
 		_, op := newPassport()

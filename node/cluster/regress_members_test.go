@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// callAs calls a method of this node as if node name had called it over the network.
+// callAs invokes an RPC handler on n as if the named node had called it over the network.
 func (n *node) callAs(ctx context.Context, name, method string, request any) error {
 	data, err := peerrpc.Encode(request)
 	if err != nil {
@@ -35,7 +35,7 @@ func (n *node) callAs(ctx context.Context, name, method string, request any) err
 	return peerrpc.Open(answer, nil)
 }
 
-// admits asks this node to admit a node without data, as that node would. It waits at most d.
+// admits sends n the admission request that the named node would send if it started without data. It waits at most d.
 func (n *node) admits(t testing.TB, name string, d time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
@@ -43,7 +43,7 @@ func (n *node) admits(t testing.TB, name string, d time.Duration) error {
 	return n.callAs(ctx, name, peerrpc.MethodAdmit, peerrpc.None{})
 }
 
-// votes reports whether the node with this name votes, as far as Raft on this node knows.
+// votes reports whether the named node is a voter in n's Raft configuration.
 func (n *node) votes(name string) bool { return slices.Contains(n.voters(), name) }
 
 // waitAllUp waits until all nodes run and have caught up with the leader. It returns the leader.
@@ -55,15 +55,16 @@ func (f *fleet) waitAllUp() *node {
 	return f.waitSettled()
 }
 
-// longTimeouts allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
+// longTimeouts lets a node's Raft log hang for ten minutes before the node exits, and lets an isolated leader keep its lease for
+// one second.
 func longTimeouts(_ string, c *Config) {
 	c.LogStall = 10 * time.Minute
 	c.ElectionTimeout = time.Second
 	c.LeaseTimeout = time.Second
 }
 
-// A member without data is admitted only after its demotion is committed. Otherwise the next leader might not know of
-// the demotion, and count the votes of a node that has forgotten what it acknowledged.
+// A wiped voter is readmitted only after its demotion to non-voter is committed. Otherwise the next leader might miss the
+// demotion, and count the votes of a node that has lost entries it acknowledged.
 func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -80,7 +81,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 				t.Fatal("a member without data was admitted before its demotion was committed")
 			}
 			known := demoted
-			demoted = !leader.votes(wiped) // the next round asks once more
+			demoted = !leader.votes(wiped) // request admission once more after the demotion
 			return known
 		})
 
@@ -95,8 +96,8 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	})
 }
 
-// Reports that a member sent before it lost its data do not count towards its promotion. They would give it the vote
-// back before it has caught up.
+// Progress reports that a member sent before it was wiped must not count toward its promotion. They would make it a voter again
+// before it has caught up.
 func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -116,7 +117,7 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 	})
 }
 
-// Dead voters are removed automatically, as long as three voters remain. A silent replica is never removed.
+// Dead voters are removed automatically, as long as three voters remain. A dead replica is never removed.
 func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const dead = 2 * time.Second
@@ -155,8 +156,8 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	})
 }
 
-// A promotion that waits in Raft fails if the member is removed meanwhile, because it names the configuration that it
-// is based on. Otherwise it would make the node a member again.
+// A promotion that is queued in Raft must fail if the member is removed first, because otherwise it would add the member back.
+// The promotion therefore carries the index of the configuration on which it is based.
 func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -176,7 +177,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 			releases = append(releases, f.server(other).node().blockAppends(t))
 		}
 
-		// Raft makes every other change after this one.
+		// This change cannot commit yet, so Raft queues all later changes behind it.
 		first := leader.raft.AddNonvoter("n5", raft.ServerAddress(addressOf("n5")), 0, wait)
 		var removal, promotion raft.IndexFuture
 		var both sync.WaitGroup
@@ -208,8 +209,8 @@ func promoterOf(n *node) membership.SafePromoter {
 	return membership.SafePromoter{Raft: n.raft.Raft, Committed: n.data.CommittedMembers}
 }
 
-// Every call from a removed node is refused, except the greeting. Otherwise the node could use a connection that is
-// still open to write, or to make itself a member again.
+// Every RPC from a removed node is rejected, except hello. Otherwise the node could use a connection that is still open to write,
+// or to add itself back as a member.
 func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -285,7 +286,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			cancel()
 		}
 
-		if err := leader.raft.Barrier(time.Minute).Error(); err != nil { // waits for whatever was begun
+		if err := leader.raft.Barrier(time.Minute).Error(); err != nil { // waits for any change that was started
 			t.Fatal(err)
 		}
 		if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
@@ -297,7 +298,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 	})
 }
 
-// waitingContext is a context that calls tell when a goroutine is about to wait for its end.
+// waitingContext calls tell whenever Done is called, so that a test can detect that a caller is about to block.
 type waitingContext struct {
 	context.Context
 	tell func()
@@ -308,8 +309,8 @@ func (a waitingContext) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// An admission fails if the leader is deposed and re-elected while the admission waits. If the node were told the
-// earlier term, it could follow the leaders of the terms in between.
+// Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the earlier term, the
+// admitted node could follow the stale leaders of the terms in between.
 func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

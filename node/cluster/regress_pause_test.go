@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The staleness of a deposed leader keeps growing while a write to its log hangs. Raft cannot notice the deposition
-// then, so relying on Raft's state would pass old data off as fresh.
+// A deposed leader's staleness keeps growing while a write to its Raft log hangs. Raft's main loop is blocked and cannot step
+// down, so trusting Raft's role would report old data as fresh.
 func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -44,10 +44,10 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 	})
 }
 
-// A leader counts the time for which its machine was suspended as staleness, and checks whether it still leads. The
-// monotonic clock stands still during a suspension, so only the wall clock shows how old the data are.
+// After its machine was suspended, a leader adds the suspended time to its staleness, and checks that it still leads. The
+// monotonic clock stops during a suspension, so only the wall clock shows how old the data is.
 func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
-	// In the run with guardOff the wall clock hides the suspension, and the bug must show.
+	// guardOff makes the wall clock hide the suspension too, and expects understated staleness.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, clocks := startSuspendable(t, guardOff)
 		n1 := f.makeLeader("n1")
@@ -80,12 +80,11 @@ func TestSuspendedFollowerReportsTrueStaleness(t *testing.T) {
 	})
 }
 
-// suspension is how long machines are suspended in these tests: not long enough to make their clocks wrong.
+// suspension is how long these tests suspend a machine. It is too short to make the machine's clock count as wrong.
 const suspension = 3 * time.Second
 
-// startSuspendable starts a cluster, and returns clocks by which a test pretends that a machine was
-// suspended. The monotonic clock of a process stands still meanwhile. If freezeWallClock is set, so does the wall
-// clock.
+// startSuspendable starts a cluster, and returns each node's fake clock, with which a test can simulate a machine suspension. The
+// monotonic clock does not advance during a suspension. If freezeWallClock is set, neither does the wall clock.
 func startSuspendable(t *testing.T, freezeWallClock bool) (*fleet, map[string]*fakeClock) {
 	clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 	f := startCluster(t, 3, func(name string, c *Config) {
@@ -97,8 +96,8 @@ func startSuspendable(t *testing.T, freezeWallClock bool) (*fleet, map[string]*f
 	return f, clocks
 }
 
-// stalenessAfterSuspend returns the staleness that n reports right after its machine was suspended, before anything
-// else in n runs.
+// stalenessAfterSuspend simulates a suspension of n's machine, and returns the staleness that n reports before its background
+// loop can refresh it.
 func stalenessAfterSuspend(t *testing.T, n *node, machine *fakeClock) time.Duration {
 	testkit.Eventually(t, "the node is fresh", func() bool {
 		age, known := n.Staleness()

@@ -18,15 +18,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// stalledSender makes the first node that sends a snapshot of its state stop in the middle.
+// stalledSender makes the first node that sends a snapshot stall partway through.
 type stalledSender struct {
-	after   int64         // bytes that are sent before
-	begun   atomic.Bool   // a sender has stopped already
-	reached chan struct{} // closed when the sender stops
-	sender  string        // its name, from then on
-	giveUp  chan struct{} // closed to make the sender give up
+	after   int64         // bytes to send before stalling
+	begun   atomic.Bool   // a sender has already stalled
+	reached chan struct{} // closed when the sender stalls
+	sender  string        // name of the stalled node, valid once reached is closed
+	giveUp  chan struct{} // closed to make the stalled send fail
 
-	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender in that term.
+	// If ready is not nil, the snapshot is delayed until ready returns true. The sender's AppendEntries requests to that receiver
+	// are dropped for the rest of the term.
 	ready func(receiver string) bool
 }
 
@@ -42,8 +43,7 @@ func (t *stallTransport) Read([]byte) (int, error) {
 	return 0, errors.New("the sender stood still")
 }
 
-// startWithStalledSender starts three nodes. The first state that one of them sends stops after the given number of
-// bytes.
+// startWithStalledSender starts three nodes. The first snapshot that any of them sends stalls after the given number of bytes.
 func startWithStalledSender(t *testing.T, after int64) (*fleet, *stalledSender) {
 	t.Helper()
 	stall := &stalledSender{after: after, reached: make(chan struct{}), giveUp: make(chan struct{})}
@@ -55,13 +55,12 @@ func startWithStalledSender(t *testing.T, after int64) (*fleet, *stalledSender) 
 	return f, stall
 }
 
-// stallNet is a network on which a state stops in the middle.
+// stallNet wraps a Network so that the first snapshot sent over it stalls.
 type stallNet struct {
 	peerrpc.Network
 	stall *stalledSender
 }
 
-// Connect implements Network.
 func (n stallNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	l, err := n.Network.Connect(address, answer)
 	if err != nil {
@@ -75,7 +74,6 @@ type stallLinks struct {
 	stall *stalledSender
 }
 
-// Transport implements Links.
 func (l *stallLinks) Transport() (raft.Transport, error) {
 	trans, err := l.memLinks.Transport()
 	if err != nil {
@@ -98,7 +96,7 @@ func (l *memLinks) Interrupt() {
 type stallTransport struct {
 	*memTransport
 	stall *stalledSender
-	muted atomic.Value // the followerInTerm that gets no entries and no heartbeats
+	muted atomic.Value // a followerInTerm whose AppendEntries requests are dropped
 }
 
 type followerInTerm struct {
@@ -106,7 +104,6 @@ type followerInTerm struct {
 	term uint64
 }
 
-// AppendEntries implements raft.Transport.
 func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	if t.muted.Load() == (followerInTerm{id, q.Term}) {
 		return errors.New("the message was lost")
@@ -114,7 +111,6 @@ func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	return t.memTransport.AppendEntries(id, target, q, a)
 }
 
-// InstallSnapshot implements raft.Transport.
 func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
 	if q.Size <= t.stall.after {
 		return fmt.Errorf("a state of %d bytes: expected more than %d, for a part of them to be sent", q.Size, t.stall.after)
@@ -127,15 +123,15 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 		}
 	}
 
-	data = struct{ io.Reader }{data} // hides io.WriterTo, which would begin again
+	data = struct{ io.Reader }{data} // hides io.WriterTo, which would restart from the first byte
 	first := io.LimitReader(data, t.stall.after)
 	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
 }
 
-// largeRecord is the least number of bytes that each of largeCreates adds to a state.
+// largeRecord is the minimum number of bytes that each operation from largeCreates adds to the state.
 const largeRecord = 800
 
-// largeCreates returns creates of passports with ten keys, enough for a state of more than partialSnapshotBytes bytes.
+// largeCreates returns operations that create passports with ten keys each, enough to grow the state beyond partialSnapshotBytes.
 var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
 	for range 2 + partialSnapshotBytes/largeRecord {
 		p := &passport{key: testkit.Key()}
@@ -148,8 +144,7 @@ var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
 	return ops
 })
 
-// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least
-// the given number of bytes.
+// makeLaggingFollower makes a follower fall so far behind that it needs a snapshot of at least the given number of bytes.
 func (f *fleet) makeLaggingFollower(leader *node, bytes int) *server {
 	f.t.Helper()
 	s := f.server(f.followers(leader)[0])
@@ -161,7 +156,7 @@ func (f *fleet) makeLaggingFollower(leader *node, bytes int) *server {
 	return s
 }
 
-// waitForStall waits until the sender has stopped and the receiver has read what was sent.
+// waitForStall waits until the sender has stalled, and the receiver has read everything sent so far.
 func (f *fleet) waitForStall(stall *stalledSender, to string) {
 	f.t.Helper()
 	select {
@@ -199,8 +194,8 @@ func (s *server) mustHalt(doing string) {
 	}
 }
 
-// partialSnapshotBytes is a number of bytes after which a sender has a part of its state in flight. Raft writes 256
-// KiB at once.
+// partialSnapshotBytes is enough bytes for part of a snapshot to reach the network, because Raft buffers 256 KiB before it
+// writes.
 const partialSnapshotBytes = 257 << 10
 
 // A node stops waiting for a snapshot whose sender has stalled, so that a new leader can be elected. Raft receives a
@@ -241,8 +236,8 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 	}
 }
 
-// Raft refuses a snapshot of an earlier term, but reads it to its end in its main loop. If the sender stalls, the receiver
-// must still get new writes.
+// Raft rejects a snapshot from an earlier term, but still drains the stream in its main loop. If the sender stalls, the receiver
+// must nevertheless keep applying new writes.
 func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, stall := startWithStalledSender(t, partialSnapshotBytes)

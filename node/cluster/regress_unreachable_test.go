@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// startUnreachableLeader makes n1 the leader of three nodes, none of which can call n1. n1 can call them, and its
-// Raft messages arrive. But n1 gets no reports of how far the others are or what their clocks say. Unless
-// canTransfer is set, n1 cannot hand over its leadership either.
+// startUnreachableLeader starts three nodes, and makes n1 the leader while the other two cannot call it. n1's own calls and Raft
+// messages get through, but it receives no reports of its followers' progress or clocks. Unless canTransfer is set, its
+// leadership transfers fail too.
 func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name string, c *Config)) (*fleet, *node) {
 	t.Helper()
 	network := newNet()
@@ -47,7 +47,7 @@ func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name str
 	return f, n1
 }
 
-// offerLeadership tries once to hand leadership to a node, from whichever other node leads.
+// offerLeadership makes one attempt to transfer leadership from the current leader to the given node.
 func (f *fleet) offerLeadership(to *node) {
 	for _, name := range f.followers(to) {
 		if n := f.server(name).node(); n != nil && n.leadership.Leading() != nil {
@@ -59,7 +59,7 @@ func (f *fleet) offerLeadership(to *node) {
 // A leader that the others cannot call hands over its leadership. It can accept no write, and its heartbeats would
 // prevent an election.
 func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
-	// In the run with guardOff the leader waits an hour for reports, and the bug must show.
+	// guardOff makes the leader wait an hour for its followers' reports, and expects the cluster to be stuck.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var messages operatorMessages
 		f, _ := startUnreachableLeader(t, true, func(name string, c *Config) {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// replaceByStub stops a node, and connects to the network under its name and address.
+// replaceByStub stops a node, and connects a stub with the same name and address that handles RPCs with answer.
 func (f *fleet) replaceByStub(name string, answer peerrpc.Answer) peerrpc.Links {
 	f.t.Helper()
 	f.server(name).halt()
@@ -48,7 +48,7 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 		}
 		defer stub.(io.Closer).Close()
 
-		// The name in the message does not count.
+		// The heartbeat must be rejected whichever sender its header claims.
 		for to, claimed := range map[string]string{"n1": "n3", "n2": "n1"} {
 			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(claimed), Addr: []byte(claimed)}
 			heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: 1000}
@@ -61,7 +61,8 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 	})
 }
 
-// A removed founder still gets hellos. Its answers must neither stop a member, nor make the founder a member again.
+// Members still send hello requests to a removed founder. Its replies must neither stop a member, nor make the founder a member
+// again.
 func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": peerrpc.ErrTwin} {
 		runInBubble(t, name, func(t *testing.T) {
@@ -71,7 +72,7 @@ func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 			testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
 
 			var hellos atomic.Int64
-			f.server("n2").halt() // without a leader, n1 asks for voters
+			f.server("n2").halt() // without a leader, n1 polls its peers for the voter list
 			f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
 				hellos.Add(1)
 				return peerrpc.Reply(startup.HelloReply{HasRun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
@@ -88,7 +89,7 @@ func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 	}
 }
 
-// A member that has missed a removal still names the removed voter.
+// n4 misses the removal of n3, and still lists n3 as a voter. Its hello reply must not make n1 trust n3 again.
 func TestStaleMemberDoesNotBringRemovedNodeBack(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
@@ -127,7 +128,7 @@ func TestPartitionedNodeFollowsFounderThatRejoinedMeanwhile(t *testing.T) {
 	})
 }
 
-// All voters were replaced while a replica was down. Only its new settings lead it to the cluster.
+// All voters were replaced while a replica was down. The replica can find the new leader only through its updated settings.
 func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

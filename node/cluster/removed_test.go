@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// A removed node says so, once in its log and to everybody who asks. It does so too if it was down when it
-// was removed, and after each start. It stops when it is a member again.
+// A removed node logs its removal once per start, and reports it in response to requests, even if it was down when it was
+// removed. It stops doing so once it has rejoined.
 func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 	t.Parallel()
 	for name, down := range map[string]bool{"while it runs": false, "while it is down": true} {
@@ -38,7 +38,8 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 				n3.start()
 			}
 
-			// expectRemovalReported waits until n3 has logged its removal so many times in all, and checks its answers.
+			// expectRemovalReported waits until n3 has logged its removal the given number of times in total, and checks that its
+			// responses mention the removal.
 			expectRemovalReported := func(times int) {
 				t.Helper()
 				testkit.Eventually(t, "n3 knows that it was removed", func() bool {
@@ -69,7 +70,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			n3.start()
 			expectRemovalReported(2)
 
-			// Joining n3 again, as a voter, ends the reports.
+			// Once n3 has rejoined as a voter, it stops reporting a removal.
 			leader.mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 			testkit.Eventually(t, "n3 is ready", func() bool {
 				n := n3.node()

@@ -70,7 +70,8 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 	})
 }
 
-// The snapshot that Raft sees only describes the live state: its index, term and members. The only member here is "a".
+// The snapshot that Raft sees has no data of its own. It only describes the live state's index, term and members. The only member
+// here is "a".
 func TestSyntheticSnapshotDescribesState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -139,7 +140,7 @@ func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 	})
 }
 
-// Truncating the log never removes an entry that the durable state lacks.
+// Truncating the Raft log never removes an entry that is not yet durable in the state.
 func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -150,8 +151,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 				written = n.mustSubmit(t, op).Index
 			}
 
-			// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
-			// index.
+			// The state never sees barrier entries, so these push the snapshot's index past the durable index.
 			if err := n.raft.Barrier(0).Error(); err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 			}
 			n.mustHaveNoLogGap(t)
 
-			// A seal can come at any time, so the durable index may be past the last write.
+			// A seal can be appended at any time, so the durable index may be past the last write.
 			if s := n.Status(); n.logFirst() <= written || n.logFirst() > s.Durable+1 {
 				t.Errorf("the log begins at %d, want it to be cut up to %d, and not past %d", n.logFirst(), written, s.Durable)
 			}
@@ -172,7 +172,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	})
 }
 
-// A log that exceeds LogBytes loses its oldest entries, but not all of them.
+// When the Raft log exceeds LogBytes, its oldest entries are deleted, but the newest are kept.
 func TestLogIsTrimmedByBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
@@ -222,7 +222,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 	})
 }
 
-// The interval of the periodic flush counts from the last flush of any kind.
+// FlushInterval is measured from the last flush of any kind, including Pebble's own.
 func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -246,7 +246,8 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	})
 }
 
-// After a snapshot was sent, the log may have been far longer than its bound. The file is then mostly free pages.
+// The Raft log can grow far beyond its size limit while a snapshot is sent. After truncation its file is then mostly free pages,
+// and must be rewritten to reclaim the space.
 func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -276,13 +277,13 @@ func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 	})
 }
 
-// A node refuses to start if its Raft log does not continue its state. The cases call store with the first index, the last
-// index and the term of the entries to write.
+// A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of store are the
+// first index, the last index and the term.
 func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name    string
-		corrupt func(t *testing.T, index uint64, log *boltlog.File) // index: what the state has applied
+		corrupt func(t *testing.T, index uint64, log *boltlog.File) // index is the state's applied index
 		want    string
 	}{
 		{
@@ -365,7 +366,7 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 	}
 }
 
-// A data directory belongs to the node that made it, which open names "a" by default.
+// A data directory can be opened only under the name of the node that created it. open uses the name "a" by default.
 func TestRenamedNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -395,7 +396,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := db.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil { // the crash comes after this
+		if err := db.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil { // simulates a crash right after this write
 			t.Fatal(err)
 		}
 		if err := db.Close(); err != nil {

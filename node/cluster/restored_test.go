@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// backup returns a backup of the leader, taken while the leader runs.
+// backup takes an online backup of the leader, and returns its bytes.
 func (f *fleet) backup() []byte {
 	f.t.Helper()
 	backup, err := f.waitSettled().Backup(timeoutContext(f.t), false)
@@ -38,7 +38,7 @@ func (f *fleet) backup() []byte {
 	return data
 }
 
-// onDisk gives a stopped node an empty directory on the real disk. Restore needs one.
+// onDisk gives a stopped server an empty data directory on the real disk, which Restore requires.
 func (s *server) onDisk() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,7 +51,8 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 	return err
 }
 
-// A restore that leaves out a write shifts the later journal positions, so a cursor after that write means something else.
+// A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
+// the omitted write, and a cursor past that point would refer to a different entry.
 func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
@@ -88,7 +89,7 @@ func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
 	})
 }
 
-// A backup of a running registry is restored as a registry of one node, and as one of three.
+// An online backup can be restored to a cluster of one node or of three.
 func TestBackupIsRestored(t *testing.T) {
 	t.Parallel()
 	for _, count := range []int{1, 3} {
@@ -131,7 +132,7 @@ func TestBackupIsRestored(t *testing.T) {
 			}
 			restored.mustAgree()
 
-			// Only the first start needs all nodes. Later a majority begins without the rest.
+			// Only the first start after a restore needs all nodes. Later, a majority can start without the rest.
 			for _, s := range restored.servers {
 				s.halt()
 			}
@@ -146,8 +147,8 @@ func TestBackupIsRestored(t *testing.T) {
 	}
 }
 
-// Each restored voter draws a random term. The far voter is the one with the highest, and its votes come after each election is
-// decided. Unless the others have adopted its term, it deposes every leader.
+// Each restored voter picks a random term. The test makes the voter with the highest term the distant one, so its votes arrive
+// after each election is decided. Unless the others have adopted its term, it deposes every leader.
 func TestRestoredVotersAgreeOnLeaderAcrossDistance(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {
@@ -166,7 +167,8 @@ func TestRestoredVotersAgreeOnLeaderAcrossDistance(t *testing.T) {
 	})
 }
 
-// electionsAfterRestore restores three voters, of which one is 50 ms away, and counts the terms that have a leader in their first 10 s.
+// electionsAfterRestore restores three voters, one of them a 50 ms round trip away. It returns the number of terms in which a
+// leader was elected during the first 10 s.
 func electionsAfterRestore(t *testing.T, backup []byte) int {
 	var said operatorMessages
 	f := newFleet(t, 3, newNet(), func(_ string, c *Config) { c.onEvent = said.add })
@@ -221,14 +223,14 @@ func (s *server) storedTerm() uint64 {
 	return term
 }
 
-// A member of a running registry was restored from a backup. It has forgotten what it acknowledged since, so
-// it must not vote. When it is wiped, it is admitted again.
+// One member of a running registry is restored from a backup. It has lost the entries that it acknowledged since that backup, so
+// it must refuse to start rather than vote. Once it is wiped, it is readmitted.
 func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 20)
 		data := f.backup()
-		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these, and will forget them
+		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these, and loses them in the restore
 		n3 := f.server("n3")
 		f.mustHavePassports("n3", all...)
 
@@ -253,8 +255,8 @@ func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 	})
 }
 
-// A restored registry begins only when all its nodes are restored. A node that is restored a second time is
-// not the one with which the others began, although the backup is the same. So it gives up.
+// A restored registry starts only when all its nodes have been restored. A node that is restored a second time must exit, even
+// with the same backup, because the others started with its first restore.
 func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -276,7 +278,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 		restoreAndStart(n1)
 		restoreAndStart(n2)
 		n3.onDisk()
-		n3.start() // without data: it must not found a registry either
+		n3.start() // has no data, but must not bootstrap a registry either
 		waits := func(s *server, what string) bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -337,8 +339,8 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 	})
 }
 
-// n5 was restored with the others, and is late to begin. Meanwhile n1 lost its data and was admitted again,
-// so it knows nothing of the backup. That is no reason to refuse n5, as long as another node counts on it.
+// n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so it has no record of the
+// restore. n5 must still be allowed to start, as long as another node expects it.
 func TestRestoredNodeMayStartLate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A scrub removes erased data from a node's files. The sleeps in this file pass virtual time.
+// Settings of the erasure scrub, which removes erased data from a node's files. All sleeps in this file use virtual time.
 
 const (
 	scrubPeriod   = 4 * time.Second
@@ -33,7 +33,7 @@ func (f *fleet) closedPassport() *passport {
 	return p
 }
 
-// erase erases a closed passport, which takes a second.
+// erase erases a deactivated passport. It takes a second, the length of the recovery window.
 func (f *fleet) erase(p *passport) {
 	f.t.Helper()
 	if err := f.leader().eraseWhenFinal(p); err != nil {
@@ -48,13 +48,13 @@ func (f *fleet) keepErasing(d time.Duration) {
 	}
 }
 
-// filesWithKey returns the files of a node that have a passport's key: as the state stores it, or in the header of
-// an operation.
+// filesWithKey returns the server's files that contain p's rotation key, either as the state stores it or inside an operation's
+// encoded header.
 func (s *server) filesWithKey(t *testing.T, p *passport) []string {
 	header, _, _ := strings.Cut(p.next(registry.Erase).Message().Compact(), ".")
 	found := filesWith(t, s.dir, []byte(header))
 
-	// The state's tables are compressed, which by chance replaces a few letters of a key. So any quarter of it counts.
+	// Table compression may replace a few characters of the key, so search for each quarter of the key separately.
 	random := []byte(p.key.Public().Multikey())[8:]
 	for quarter := range slices.Chunk(random, len(random)/4) {
 		found = append(found, filesWith(t, s.dir, quarter)...)
@@ -80,7 +80,7 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
-		f.keepErasing(scrubPeriod) // a pass has just run
+		f.keepErasing(scrubPeriod) // ensures that an erasure scrub has just run
 		f.erase(p)
 		deadline := time.After(2 * scrubPeriod)
 
@@ -102,7 +102,8 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 	})
 }
 
-// A scrub truncates the Raft log, but a follower that is away for less than a period can still catch up without a snapshot.
+// An erasure scrub truncates the Raft log, but a follower that is down for less than one scrub period can still catch up without
+// a snapshot.
 func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, withScrubbing)
@@ -126,8 +127,8 @@ func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 	})
 }
 
-// An open backup holds a snapshot with erased data. A scrub names it as the obstacle, and the snapshot is removed before the
-// deadline for erasures.
+// An open backup pins a snapshot that contains erased data. The erasure scrub's error must name that backup, and the snapshot
+// must be removed before the EraseWithin deadline.
 func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
@@ -188,7 +189,8 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	})
 }
 
-// Scrubs keep the log entries after a backup's index while the backup is open, and for a short time after it.
+// Erasure scrubs keep the Raft log entries that follow a backup's index while the backup is open, and for a short time after it
+// is closed.
 func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, withScrubbing)

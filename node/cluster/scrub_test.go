@@ -42,12 +42,13 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 	return found
 }
 
-// A scrub removes an erased passport's operation, key and record from all files of the node, and keeps the other passports.
+// An erasure scrub removes an erased passport's operation, key and record from all of the node's files, and keeps the other
+// passports.
 func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p, op := newPassport()
-		secret := []byte(op.Message().Compact()) // the whole signed text, as the log holds it
+		secret := []byte(op.Message().Compact()) // the signed operation, exactly as the Raft log stores it
 		n.mustSubmit(t, op)
 
 		var others []*passport
@@ -85,14 +86,14 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		}
 
 		before := n.logFirst()
-		scrub(t, n) // nothing was erased since, which the node remembers across the restart
+		scrub(t, n) // a no-op: the node remembers across the restart that no erasure is pending
 		if got := n.logFirst(); got != before {
 			t.Errorf("a second scrub truncated the log from %d to %d", before, got)
 		}
 	})
 }
 
-// scrub runs a scrub, and requires that it covers the last erasure.
+// scrub runs an erasure scrub, and checks that it covers the latest erasure.
 func scrub(t *testing.T, n *node) {
 	t.Helper()
 	if err := n.Scrub(t.Context()); err != nil {
@@ -103,8 +104,8 @@ func scrub(t *testing.T, n *node) {
 	}
 }
 
-// A scrub rewrites the Raft log's file, which also holds key-value pairs (Raft's stable store). All must be copied. Without
-// the record of its restore, for example, a node would look to its peers as if it had never been restored.
+// An erasure scrub rewrites the Raft log's file, and must also copy the key-value pairs in it (Raft's stable store). A node that
+// lost its restore record, for example, would look to its peers as if it had never been restored.
 func TestScrubKeepsStableStoreValues(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -132,7 +133,7 @@ func TestScrubKeepsStableStoreValues(t *testing.T) {
 	})
 }
 
-// valuesInFile returns the values beside the log, as a start would find them.
+// valuesInFile returns the stable store's key-value pairs, read from a copy of the Raft log's file.
 func (n *node) valuesInFile(t *testing.T) map[string]string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), raftlog.FileName)
@@ -157,7 +158,7 @@ func (n *node) valuesInFile(t *testing.T) map[string]string {
 	return values.m
 }
 
-// valueMap is a raft.StableStore that only collects what is set.
+// valueMap is a raft.StableStore that records Set calls in a map, and supports nothing else.
 type valueMap struct {
 	raft.StableStore
 	m map[string]string

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// seals returns how many of the journal's entries are seals. A seal commits the log to all entries before it.
+// seals returns the number of seals in the registry's log. A seal is a leaf with the map root that covers all earlier entries.
 func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {
@@ -37,21 +37,20 @@ func (n *node) seals(t testing.TB) (count int) {
 	}
 }
 
-// sealed reports whether the journal ends in a seal.
+// sealed reports whether the registry's log ends in a seal.
 func (n *node) sealed() bool {
 	last, _ := n.st.Journal(max(n.st.NextPosition(), 1)-1, 1)
 	return len(last) == 1 && last[0].Type == registry.EntrySeal
 }
 
-// waitIdle waits until the journal ends in a seal. Until somebody writes, the next seal comes a minute
-// later. A test calls waitIdle before it looks at what each entry changes, so that no seal comes in
-// between.
+// waitIdle waits until the registry's log ends in a seal and no batch is in flight. Without new writes, the next seal is then a
+// minute away, so a test can observe the effect of a single write.
 func (n *node) waitIdle(t testing.TB) {
 	t.Helper()
 	testkit.Eventually(t, "the journal is sealed", func() bool { return n.sealed() && len(n.writes.proposer.slots) == 0 })
 }
 
-// mustSeal waits until the journal of every node ends in a seal.
+// mustSeal waits until the registry's log ends in a seal on every node.
 func (f *fleet) mustSeal() {
 	f.t.Helper()
 	for _, s := range f.servers {
@@ -62,8 +61,7 @@ func (f *fleet) mustSeal() {
 	}
 }
 
-// What is written is sealed soon, whichever node leads. A journal that does not grow is not sealed again at
-// once.
+// Any leader appends a seal soon after a write. Without new writes, the next seal is due only a minute later.
 func TestJournalIsSealedAfterWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -87,13 +85,13 @@ func TestJournalIsSealedAfterWrites(t *testing.T) {
 	})
 }
 
-// earlierRelease is a network on which nodes report as if their release knew only cluster versions up to known.
+// earlierRelease wraps a Network so that nodes report known as their highest supported cluster version, as an earlier release
+// would.
 type earlierRelease struct {
 	peerrpc.Network
 	known *atomic.Uint32
 }
 
-// Connect implements Network.
 func (n earlierRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &earlierReleaseLinks{links, n.known}, err
@@ -104,7 +102,6 @@ type earlierReleaseLinks struct {
 	known *atomic.Uint32
 }
 
-// Call implements Links.
 func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == peerrpc.MethodFollow {
 		var sent report.Report
@@ -127,8 +124,8 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 	return answer, err
 }
 
-// A registry from a release without the journal's log gets this log while clients write. Each node puts the
-// journal into its log on its own. Then the cluster version is raised.
+// A registry from a release without a transparency log is upgraded while clients write. Each node independently adds the existing
+// entries to its Merkle log, and then the cluster version is raised.
 func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		known := new(atomic.Uint32)
@@ -185,7 +182,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		f.mustHavePassports("n3", during...)
 		f.mustAgree()
 
-		// The upgrade adds the policy in force to the journal, exactly once.
+		// The upgrade appends the current policy to the registry's log exactly once.
 		entries, err := f.waitSettled().st.Journal(0, 1000)
 		if err != nil {
 			t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Raft reads the rest of a snapshot that it cannot store (here, all zeros) or refuses (here, of the unknown version
-// 99), and sets no time limit for that. If the sender stalls, the receiver must give up, or it would get no new writes.
+// Raft drains, without a timeout, any snapshot that it cannot store (here, all zeros) or rejects (here, the unknown version 99).
+// If the sender stalls, the receiver must abort the stream, or it would apply no new writes.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
@@ -37,8 +37,8 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	}
 }
 
-// Check compares the states of all nodes. It waits for a node that scans slowly, but gives up on one that is silent for 20
-// s.
+// Check compares the states of all nodes. It waits for a node that scans slowly, but gives up on a node that has not responded
+// for 20 s.
 func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -72,8 +72,8 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 	})
 }
 
-// The new node gets no Raft messages, so Join waits for it to catch up. When the node is cut off, Join must fail and say
-// why.
+// The new node receives no Raft messages, so Join keeps waiting for it to catch up. Once the node is isolated, Join must fail
+// with an error that explains why.
 func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), inMemory, nil)
@@ -91,7 +91,8 @@ func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 	})
 }
 
-// The caller gives up before the fault has lasted long enough to end the join.
+// The joining node has the wrong checkpoint key, and the caller's deadline expires before Join would fail for that reason. The
+// error must still mention the key.
 func TestJoinWithShortTimeoutNamesWrongKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Five voters are placed as in docs/operating.md. In virtual time, each site is down for eleven minutes. The
-// suite runbook runs the page's commands.
+// Five voters are spread over three sites as in docs/operating.md, and each site in turn is down for eleven minutes of virtual
+// time. The commands on that page are tested by the runbook suite.
 func TestFiveVotersSurviveLongOutageOfEachSite(t *testing.T) {
 	t.Parallel()
 	bubbleWithin(t, time.Hour, func(t *testing.T) {

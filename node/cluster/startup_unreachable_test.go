@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// newSlowTimeoutNet is a network on which calls to a machine without power are not refused. They get no answer, for
-// longer than a starting node asks.
+// newSlowTimeoutNet returns a network whose timeout is longer than startup.AskTimeout. A call to an isolated node then hangs, as
+// it would to a powered-off machine, for longer than a starting node waits.
 func newSlowTimeoutNet() *memNet {
 	n := newNet()
 	n.timeout = 2 * startup.AskTimeout
@@ -48,8 +48,8 @@ func TestWipedMemberRejoinsWhileAnotherIsUnreachable(t *testing.T) {
 	})
 }
 
-// A restored node starts as soon as one running node of the same backup responds. It does not wait for a member whose
-// machine is off.
+// A restored node starts as soon as it hears from one running node that was restored from the same backup. It does not wait for a
+// member whose machine is off.
 func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -90,8 +90,8 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 	})
 }
 
-// A new node joins even if its settings do not name the leader, because the followers tell it which node leads.
-// Otherwise no node could join while a later member led.
+// A new node can join even if its settings do not list the leader, because the followers tell it which node leads. Otherwise no
+// node could join while the leader is not a founder.
 func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -126,7 +126,7 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 		f.makeLeader("n4")
 		all := f.createPassports("n4", 10)
 
-		// A former leader tries to reach n3 for a while, and would tell it of n4.
+		// Block the former leader, which would otherwise keep contacting n3 and tell it about n4.
 		for _, name := range []string{"n1", "n2"} {
 			f.net.holdRaft(name, "n3")
 		}
@@ -136,9 +136,8 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	})
 }
 
-// admits reports whether one node (at) accepts a connection from another (from). As in package node,
-// Cluster.Knows decides that. While a node is starting, it has no Cluster to ask. Until then, it accepts only
-// the founding members, so that no other node has a connection before Knows can refuse it.
+// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.Knows decides. A starting
+// node has no Cluster yet, and accepts only the founders, so that no other node can connect before Knows is able to reject it.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.Knows(from)

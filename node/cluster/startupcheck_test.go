@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A starting node checks that it reaches a majority. Here n3 has received no Raft entry, and must still form one with
-// n1. If such a founder did not count, no leader could be elected.
+// At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but must still count toward a
+// majority with n1. Otherwise no leader could be elected.
 func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -38,8 +38,8 @@ func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	})
 }
 
-// A node that was down while most voters were replaced asks the current voters at its start. If it waited for a
-// majority of the former ones, it would never start.
+// A node that was down while most voters were replaced must query the current voters at startup. If it waited for a majority of
+// the former voters, it would never start.
 func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -73,7 +73,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	})
 }
 
-// A node handles greetings from its peers during a recovery, when Raft is not running. A greeting must not crash it.
+// A node receives hello requests from its peers during Recover, when Raft is not running. They must not crash it.
 func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -81,7 +81,7 @@ func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 		f.server("n1").halt()
 		s := f.server("n3")
 		s.halt()
-		f.net.delay("n3", "n2", time.Second) // long enough for n2 to greet
+		f.net.delay("n3", "n2", time.Second) // long enough for n2 to send a hello
 		stateDir, err := s.stateDir(s.dir, s.fs)
 		if err != nil {
 			t.Fatal(err)
@@ -92,7 +92,8 @@ func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 	})
 }
 
-// The check takes the registry's ID and the voters from the running node. A replica of another registry does not stop it.
+// The startup check uses the running node's registry ID and voter list. If a peer that is not a voter belongs to another
+// registry, the check logs that and passes.
 func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

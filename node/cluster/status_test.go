@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A node is ready when it has lately applied all that its leader had committed, takes part in Raft, and
-// writes its log in time.
+// A node is ready when it has recently caught up with the leader's commit index, participates in Raft, and has no stalled write
+// to its Raft log.
 func TestReadyMeansCaughtUp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		began := time.Now().Add(-time.Hour)
@@ -73,7 +73,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectReady(true, "when the write has ended")
-		c.clocks.Epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
+		c.clocks.Epoch = began.Add(-2 * MaxContactAge) // ages all earlier contact with the leader
 		expectReady(false, "out of touch with the leader")
 	})
 }
@@ -103,7 +103,7 @@ func TestLeaderChanges(t *testing.T) {
 	}
 }
 
-// The values from which metrics are made are filled in.
+// Status and Known fill in the fields from which the metrics are computed.
 func TestStatusIsFilledIn(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

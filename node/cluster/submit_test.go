@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Submitting an operation again returns its first result, marked as known, and adds nothing to the Raft log.
+// Resubmitting an operation returns its original result with Known set, and adds nothing to the Raft log.
 func TestSubmitIsIdempotent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -38,7 +38,7 @@ func TestSubmitIsIdempotent(t *testing.T) {
 	})
 }
 
-// Each operation of a chain follows the one before, which was acknowledged a moment ago.
+// An update is accepted immediately after the operation that it follows has been acknowledged.
 func TestChainedOperationsAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -140,7 +140,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		commands := s.Commands - before.Commands
 		batches := s.Batches - before.Batches
 
-		// The seals that the node made meanwhile are commands too.
+		// Seals that the node proposed in the meantime also count as commands.
 		if want := uint64(submitters*each + sealed - seals); commands != want {
 			t.Errorf("%d commands proposed, want %d", commands, want)
 		}
@@ -174,12 +174,12 @@ func TestBatchRespectsCommandLimit(t *testing.T) {
 	})
 }
 
-// The proposer waits for more commands only while another batch is in flight: at most for batchWait, and not at all if many
-// commands are queued. A value in p.slots stands for a batch in flight.
+// The proposer waits for more commands only while another batch is in flight. It waits at most batchWait, and not at all if many
+// commands are queued. The test simulates a batch in flight by sending to p.slots.
 func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p := n.newProposer() // it does not run
+		p := n.newProposer() // not started
 		expectWait := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
@@ -208,7 +208,7 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 	const limit = registry.MaxOperation + 4<<10
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = limit })
-		p := n.newProposer() // it does not run, so only the test takes from its queue
+		p := n.newProposer() // not started, so only the test reads its queue
 		big := proposal{command: state.Command{Bytes: make([]byte, limit/3+1)}}
 		for range 3 {
 			p.queue <- big
@@ -219,8 +219,8 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 	})
 }
 
-// A state that lags behind could refuse what others have acknowledged. So a refusal is given only after the
-// state has caught up and the check was made again.
+// A lagging state could reject a write that depends on one acknowledged elsewhere. So a rejection is returned only after a read
+// barrier and a second validation.
 func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -259,7 +259,7 @@ func TestSubmitReturnsAtDeadline(t *testing.T) {
 		if registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("got %v, want unavailable", err)
 		}
-		n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first try
+		n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first attempt
 		n.mustHavePassports(t, p)
 	})
 }
@@ -289,11 +289,12 @@ func TestCloseUnblocksSubmitters(t *testing.T) {
 	})
 }
 
-// A follower passes this error on, and logs a warning unless it names the shutdown.
+// A write that is still queued when the leader shuts down must fail with an error that identifies the shutdown as planned.
+// Otherwise the follower that forwarded the write would log a warning.
 func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := n.newWrites() // its proposer does not run
+		w := n.newWrites() // its proposer is not started, so the write stays queued
 		var closer sync.WaitGroup
 		defer closer.Wait()
 		closer.Go(func() {
@@ -308,7 +309,8 @@ func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
 	})
 }
 
-// Another leader may have changed the state in between, so the submitter must validate the command again.
+// A command that was validated in an earlier term is not proposed, because another leader may have changed the state since. The
+// submitter must validate it again.
 func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -325,12 +327,12 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 	})
 }
 
-// A record on which the check relied changed before Apply. A second check must tell the outcome of the
-// command.
+// If a record on which validation relied changes before the command is applied, the command is validated again, and the second
+// result is returned.
 func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := n.newWrites() // its proposer does not run: the test sets the outcome of the command
+		w := n.newWrites() // its proposer is not started; the test supplies the outcome
 		go func() {
 			pr := <-w.proposer.queue
 			moved := &registry.Error{Kind: registry.Conflict}

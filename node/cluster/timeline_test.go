@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// A timeline identifies one history of the journal. Two restores of one backup put different entries at the
-// same positions, so each restore begins a new timeline. A restart or a new leader does not.
+// A timeline identifies one history of the registry's log. Two restores of the same backup put different entries at the same
+// positions, so each restore begins a new timeline. A restart or a new leader does not.
 func TestRestoreBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 5)
-		f.mustSeal() // so that no seal comes between the backup and the look at the journal
+		f.mustSeal() // so that no seal is appended between the backup and the call of NextPosition
 		data := f.backup()
 		original := f.waitSettled().st.Timelines()
 		position := f.waitSettled().st.NextPosition()
@@ -57,7 +57,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 			restoredFleet.leader(name)
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
-			restoredFleet.server(name).halt() // it leads again after a restart, and its log still says that it was restored
+			restoredFleet.server(name).halt() // the restore record that survives a restart must not add a timeline
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
 			if again := restoredFleet.waitSettled().st.Timelines(); !slices.Equal(again, restored) {
@@ -67,8 +67,8 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 	})
 }
 
-// n1 is recovered, and its log ends with an entry that the lost majority had overruled. Readers were told the
-// majority's entry at that position. So the recovery begins a timeline.
+// n1 is recovered with a last entry that conflicts with the lost majority's. Readers may already have seen the majority's entry
+// at that position, so the recovery must begin a new timeline.
 func TestRecoveryBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -76,9 +76,9 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 		f.createPassports("n1", 5)
 		f.waitSettled()
 		deposed := f.makeLeader("n1")
-		f.mustSeal() // so that n1 adds no seal before it is alone
+		f.mustSeal() // so that n1 appends no seal before it is isolated
 
-		// Up to the position shared, all journals agree. Then n1 is cut off, and appends an entry of its own.
+		// All nodes' logs agree up to the position in shared. Then n1 is isolated, and appends an entry that only it has.
 		f.waitSettled()
 		shared := deposed.st.NextPosition()
 		before := deposed.st.Timelines()
@@ -90,7 +90,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 			return deposed.raft.LastIndex() > end
 		})
 
-		// The majority writes another entry at that position.
+		// The majority writes a different entry at that position.
 		network.refuse("n1") // so that no node waits for n1
 		f.leader("n1")
 		f.createPassports("n2", 3)

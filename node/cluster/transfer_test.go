@@ -22,24 +22,24 @@ type pausedTransfer struct {
 	resume func()
 }
 
-// startPausedTransfer returns when the transfer has paused. It goes on when resume is called; copies counts the snapshots
-// sent.
+// startPausedTransfer returns once the snapshot transfer has paused. In the result, resume continues the transfer, and copies
+// counts the snapshots sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
-	var line gate // while it is shut, pass blocks
+	var link gate // pass blocks while the gate is shut
 
 	network := newNet()
 	network.timeout = peerrpc.MaxSnapshotPause
 	network.onInstall = func(_, _ string, data io.Reader) io.Reader {
 		p.copies.Add(1)
 		return &triggerReader{Reader: data, at: partialSnapshotBytes, do: func() error {
-			line.pass()
+			link.pass()
 			return nil
 		}}
 	}
 
 	p.fleet = startClusterOn(t, 3, network, inMemory, change)
-	p.resume = line.shut(t)
+	p.resume = link.shut(t)
 
 	leader := p.makeLeader("n1")
 	ops := largeCreates()
@@ -56,14 +56,14 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	return p
 }
 
-// Scrubs truncate the Raft log. While a node receives a snapshot, they must keep the entries after it, also on the next
-// leader. Otherwise the node would need a second snapshot.
+// Erasure scrubs truncate the Raft log. While a node is receiving a snapshot, they must keep the entries that follow the
+// snapshot, even after a leader change. Otherwise the node would need a second snapshot.
 func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startPausedTransfer(t, withScrubbing)
 		f.keepErasing(3 * scrubPeriod)
 
-		// The next leader restarts while the network refuses it, so it scrubs before it hears of the transfer.
+		// Restart the future leader while it is disconnected, so that it runs an erasure scrub before it learns of the transfer.
 		f.server("n2").halt()
 		f.net.refuse("n2")
 		f.server("n2").start()
@@ -86,7 +86,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 			t.Errorf("the join took %d copies, want 1", copies)
 		}
 
-		// The erasures that waited for the transfer finish after it.
+		// The erasures that the transfer delayed complete once it has finished.
 		time.Sleep(2 * scrubPeriod) // virtual time
 		for _, s := range f.servers {
 			if pending := s.node().Status().ErasurePending; pending != 0 {
@@ -96,7 +96,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 	})
 }
 
-// A snapshot transfer that never ends may delay a scrub only until the deadline EraseWithin.
+// A snapshot transfer that never ends may delay an erasure scrub only until the EraseWithin deadline.
 func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const deadline = 3 * scrubPeriod
@@ -153,7 +153,8 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 	})
 }
 
-// A large batch is split into several Raft entries. Raft's limit of entries in a message must allow 64 such batches.
+// A large batch is split into several Raft entries. MaxAppendEntries must be high enough for one request to carry 64 such
+// batches.
 func TestOneMessageCarries64SplitBatches(t *testing.T) {
 	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
@@ -161,8 +162,8 @@ func TestOneMessageCarries64SplitBatches(t *testing.T) {
 	}
 }
 
-// A leader repeats the first entries after a snapshot if it has missed the reply. Their predecessor is in no log, so the
-// receiver must compare the first entry instead.
+// A leader that missed a reply resends the first entries after a snapshot. The entry before them is no longer in any Raft log, so
+// the receiver must match the request by its first entry instead.
 func TestRepeatedAppendIsComparedByItsFirstEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// This is TestClusterToleratesUnhealthyMinority with every scenario, another seed, more mixed faults, and a longer stable
-// term.
+// This is a longer run of TestClusterToleratesUnhealthyMinority: all variants, a different seed, more combined faults, and a
+// longer check that the term is stable.
 func TestClusterToleratesUnhealthyMinorityAtLength(t *testing.T) {
 	t.Parallel()
 
-	// There are 40 scenarios with two faults at once, and the Raft term must stay the same for 6 s.
+	// Add 40 scenarios with two simultaneous faults, and require the Raft term to stay unchanged for 6 s.
 	runFaultScenarios(t, faultScenarios(*scenarioSeed+1, 40, 6*time.Second))
 }

@@ -18,13 +18,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// lastingFault is a fault that a test injects into a host. It outlasts a restart.
+// lastingFault is a persistent fault that a test injects into a host. Restarting the node does not clear it.
 type lastingFault struct {
 	name    string
 	ability wire.Ability
-	silent  bool // it gives no error, so writes may pause for longer
-	fatal   bool // the node may end
-	latent  bool // a follower need not know of it
+	silent  bool // causes no error, so writes may pause for longer before it is detected
+	fatal   bool // may make the node exit
+	latent  bool // may go undetected on a follower
 }
 
 var (
@@ -58,7 +58,7 @@ var (
 // misbehaves according to the current fault.
 type host struct {
 	fault    atomic.Pointer[lastingFault]
-	stopping atomic.Bool // ends what hangs, as the end of a process does
+	stopping atomic.Bool // releases hung calls, as a process exit would
 	clock    fakeClock
 	guard    string
 
@@ -114,7 +114,7 @@ func (h *host) Probe(string) error {
 	return h.overwrite()
 }
 
-// overwrite is a write that needs no new space.
+// overwrite simulates a disk write that needs no free space.
 func (h *host) overwrite() error {
 	switch h.fault.Load() {
 	case diskReadOnly:

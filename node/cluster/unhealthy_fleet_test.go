@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// faultyFleet is a fleet that signs its log, and whose hosts can get lasting faults.
+// faultyFleet is a fleet that signs checkpoints, and whose hosts can be given persistent faults.
 type faultyFleet struct {
 	*fleet
 	rng   *rand.Rand
@@ -25,7 +25,8 @@ type faultyFleet struct {
 	trust *proof.Trust
 }
 
-// startFaultyFleet returns when the first checkpoint is published. change may be nil.
+// startFaultyFleet starts a faultyFleet, and waits until it has published its first checkpoint. If witnessed is set, the registry
+// has one witness. change may be nil.
 func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, change func(string, *Config)) *faultyFleet {
 	f := &faultyFleet{rng: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]*host{}}
 	var witnesses *witnessGroup
@@ -63,7 +64,7 @@ func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, cha
 	return f
 }
 
-// injectFault gives a host a fault.
+// injectFault activates a fault on the named host.
 func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
 	f.log.note("%s GETS A FAULT: %s", name, fault.name)
 	h := f.hosts[name]
@@ -72,7 +73,7 @@ func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
 	case clockWrong:
 		direction := 2*f.rng.Int64N(2) - 1 // -1 or 1
 		h.clock.ahead.Store(int64(time.Hour) * direction)
-	case keyMissing: // settings are read at the start
+	case keyMissing: // the key is read only at startup
 		led := f.server(name).node().leadership.Leading() != nil
 		f.restart(name, false)
 		if led {
@@ -96,7 +97,7 @@ func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
 	}
 }
 
-// forceLeader makes a node lead regardless of its health, as a leader of an earlier release does.
+// forceLeader transfers leadership to the named node regardless of its health, as a leader running an earlier release would.
 func (f *faultyFleet) forceLeader(name string) {
 	testkit.Eventually(f.t, name+" leads", func() bool {
 		leader := f.waitSettled()
@@ -128,7 +129,7 @@ func (f *faultyFleet) restart(name string, crash bool) {
 	s.start()
 }
 
-// heal takes all faults away. It restarts only the nodes that need it.
+// heal clears all faults, and restarts only the nodes that cannot recover without a restart.
 func (f *faultyFleet) heal() {
 	f.log.note("ALL FAULTS ARE REMOVED")
 	f.net.clearFaults()
@@ -147,7 +148,7 @@ func (f *faultyFleet) heal() {
 	}
 
 	for _, name := range mayEnd {
-		time.Sleep(health.SampleInterval) // a write that still hangs may end the node yet
+		time.Sleep(health.SampleInterval) // a write that is still hung may yet make the node exit
 		if f.server(name).node() == nil {
 			restart = append(restart, name)
 		}
@@ -158,7 +159,7 @@ func (f *faultyFleet) heal() {
 	}
 }
 
-// term returns the newest term of all running nodes.
+// term returns the highest Raft term among the running nodes.
 func (f *fleet) term() (term uint64) {
 	for _, s := range f.servers {
 		if n := s.node(); n != nil {
@@ -168,7 +169,7 @@ func (f *fleet) term() (term uint64) {
 	return term
 }
 
-// proves reports whether a node has a proof of the passport that a client accepts.
+// proves reports whether the named node has published the log entry at position, and serves a proof bundle for p that verifies.
 func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved bool) {
 	if n := f.server(name).node(); n != nil {
 		n.use(func() {

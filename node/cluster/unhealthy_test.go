@@ -29,14 +29,14 @@ const (
 	proofsAfter        = 60 * time.Second
 )
 
-// While a majority of the voters is healthy, writes and proofs continue, however long the others stay unhealthy.
-// This test gives each fault to a leader, and runs one of its variants. The test with the tag e2e runs all
-// variants.
+// While a majority of the voters is healthy, writes and proofs continue, however long the others stay unhealthy. For each fault,
+// this test runs the basic scenario (a faulty leader) and one variant. An e2e test runs all variants.
 func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 	t.Parallel()
 	var scenarios []faultScenario
 	turn := 0
-	for ofFault := range slices.Chunk(faultScenarios(*scenarioSeed, 1+variantsPerFault, 3*time.Second), 1+variantsPerFault) { // the last are mixes
+	// Each chunk holds the scenarios of one fault, except the last, whose scenarios have two faults.
+	for ofFault := range slices.Chunk(faultScenarios(*scenarioSeed, 1+variantsPerFault, 3*time.Second), 1+variantsPerFault) {
 		scenarios = append(scenarios, ofFault[0], ofFault[1+turn%variantsPerFault])
 		turn++
 	}
@@ -52,11 +52,12 @@ func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
 	})
 }
 
-// The followers' writes do not reach the leader, so it has no entries whose loss it could notice.
+// Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so it has no lost
+// entries to notice. It must step down anyway.
 func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const mtu = 1400
-		var narrow atomic.Value // the name of a node
+		var narrow atomic.Value // name of the node whose large calls are dropped
 		network := newNet()
 		network.onCall = func(from, to, _ string, request []byte) error {
 			if len(request) > mtu && (from == narrow.Load() || to == narrow.Load()) {
@@ -85,7 +86,7 @@ func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
 	})
 }
 
-// Each ability that the health check assesses needs a fault in lastingFaults that takes it away.
+// For each ability that the health check assesses, lastingFaults must contain a fault that breaks it.
 func TestEachAbilityHasALastingFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, o := range start(t, t.TempDir(), nil).health.Results() {
@@ -96,14 +97,15 @@ func TestEachAbilityHasALastingFault(t *testing.T) {
 	})
 }
 
-// faultScenario says what happens to a fleet. The seed chooses the nodes, the moments, and how a node is restarted.
+// faultScenario describes the faults and restarts that a fleet goes through. The seed determines the affected nodes, the timing,
+// and whether a restart is a crash.
 type faultScenario struct {
 	seed      uint64
 	voters    int
-	faults    []*lastingFault // of one node each
-	role      string          // has the first fault: "leader", "follower" or "all"
-	meanwhile []string        // "restart" of an unhealthy node, or "election" after a restart of the leader
-	stableFor time.Duration   // for how long the term must stay the same
+	faults    []*lastingFault // each is injected into a different node
+	role      string          // who gets the first fault: "leader", "follower" or "all"
+	meanwhile []string        // "restart" restarts an unhealthy node, and "election" restarts the leader
+	stableFor time.Duration   // how long the Raft term must stay unchanged
 }
 
 func (h faultScenario) String() string {
@@ -114,8 +116,8 @@ func (h faultScenario) String() string {
 	return fmt.Sprintf("%s,%s of %d,%s,seed %d", strings.Join(names, " and "), h.role, h.voters, strings.Join(h.meanwhile, " and "), h.seed)
 }
 
-// variantsPerFault counts the variants of a fault's basic scenario: one in which all nodes have the fault, and one for
-// each combination of cluster size, role and event.
+// variantsPerFault is the number of variants of a fault's basic scenario: one in which all nodes have the fault, and one for each
+// combination of cluster size, role and event.
 const variantsPerFault = 1 + 2*2*2
 
 // faultScenarios returns the basic scenario and the variants of each fault, followed by scenarios with two faults.
@@ -191,11 +193,11 @@ func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 type scenarioRun struct {
 	*faultyFleet
 	faultScenario
-	asked        []string // the nodes that the client asks
+	asked        []string // the nodes to which the client sends requests
 	acknowledged []*passport
 }
 
-// play returns for how long writes and proofs have paused.
+// play runs a scenario with an unhealthy minority, and returns how long writes and proofs were unavailable.
 func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	leader := run.leader().cfg.Name
 	names := append(run.others(leader), leader)
@@ -209,7 +211,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 
 	// Inject the faults.
 	for i, fault := range run.faults {
-		if fault == keyMissing && i > 0 { // first, since it needs a fleet that works
+		if fault == keyMissing && i > 0 { // inject first, because it needs a working fleet
 			run.injectFault(unhealthy[i], fault)
 		}
 	}
@@ -248,7 +250,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	return writes, proofs
 }
 
-// playShared gives all nodes the same fault. It stops only what needs the missing thing.
+// playShared injects the same fault into all nodes. Only the functions that depend on the broken ability may stop.
 func (run *scenarioRun) playShared() {
 	fault, term := run.faults[0], run.term()
 	run.asked = run.others("")
@@ -266,7 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// These show only in a node that leads, or make Raft or the test itself change the leader.
+	// These faults may change the term: they are detected only on the leader, or they make Raft or the test itself change the
+	// leader.
 	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -275,7 +278,7 @@ func (run *scenarioRun) playShared() {
 	run.mustWork(writesAfterError, true)
 }
 
-// await fails the test unless ok holds within limit after began.
+// await fails the test unless ok returns true within limit, measured from began.
 func (run *scenarioRun) await(what string, began time.Time, limit time.Duration, ok func() bool) {
 	run.t.Helper()
 	for !ok() && time.Since(began) <= limit {
@@ -286,7 +289,8 @@ func (run *scenarioRun) await(what string, began time.Time, limit time.Duration,
 	}
 }
 
-// tryCreate gives a node a second to create a passport. It returns nil if that is not acknowledged.
+// tryCreate tries to create a passport through the named node, with a one-second timeout. It returns nil if the write is not
+// acknowledged.
 func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 	n := run.server(name).node()
 	if n == nil {
@@ -308,8 +312,9 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 	return p, r.Position
 }
 
-// mustWork asks for a write and its proof, and returns how long each took. It first lets a second pass, in which a
-// leader may not know of its fault. That second counts unless the first try succeeds at once.
+// mustWork requires a write to succeed within limit and, if proved is set, its proof to follow. It returns how long each took. It
+// first waits a second, because a leader may need that long to detect its fault. That second is included in the results unless
+// the first attempt succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond
@@ -333,7 +338,7 @@ func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proo
 	return writes, time.Since(began)
 }
 
-// mustBeReportedUnhealthy requires that a node names what it lacks, and that the leader keeps it as an unhealthy voter.
+// mustBeReportedUnhealthy requires that the named node reports its fault, and that the leader lists it as an unhealthy voter.
 func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	fault := run.hosts[name].fault.Load()
 	if fault.latent || fault == oneLink && run.voters == 3 { // two of three are a majority
@@ -341,7 +346,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	}
 	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterSilence, func() bool {
 		n := run.server(name).node()
-		// A node that starts and reaches no majority waits for one, and Ready says so.
+		// A node that restarted and cannot reach a majority is still waiting to participate. It reports that through Ready, not
+		// as a fault.
 		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.Assess().Active.Has(fault.ability) {
 			return false
 		}
@@ -351,7 +357,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	})
 }
 
-// mustKeepTerm waits until one term has lasted for span. term was the newest at the time since.
+// mustKeepTerm waits until the Raft term has stayed unchanged for span. term is the last known term, and since is when it was
+// observed.
 func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Duration) {
 	run.await("leadership comes to rest", time.Now(), writesAfterSilence+span, func() bool {
 		if now := run.term(); now != term {
@@ -361,7 +368,7 @@ func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Dur
 	})
 }
 
-// mustRecover heals all nodes, and requires that they become healthy and hold all that was acknowledged.
+// mustRecover clears all faults, and requires that every node becomes healthy and has every acknowledged write.
 func (run *scenarioRun) mustRecover() {
 	run.heal()
 	run.await("all nodes are healthy", time.Now(), 90*time.Second, func() bool {

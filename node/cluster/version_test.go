@@ -15,13 +15,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// otherRelease is a network on which nodes answer hello like a node of another release.
+// otherRelease wraps a Network so that peers appear to send the given hello reply, as nodes of another release would.
 type otherRelease struct {
 	peerrpc.Network
 	hello startup.HelloReply
 }
 
-// Connect implements Network.
 func (n otherRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &otherReleaseLinks{links, n.hello}, err
@@ -32,7 +31,6 @@ type otherReleaseLinks struct {
 	hello startup.HelloReply
 }
 
-// Call implements Links.
 func (l *otherReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == peerrpc.MethodHello && l.hello.HasRun {
 		return peerrpc.Reply(l.hello, nil)
@@ -40,13 +38,12 @@ func (l *otherReleaseLinks) Call(ctx context.Context, name, method string, reque
 	return l.Links.Call(ctx, name, method, request)
 }
 
-// Probe implements Prober.
 func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
 	return peerrpc.Reply(l.hello, nil)
 }
 
-// A node whose release is too old for the cluster version cannot be joined. As a member, it would stop at its
-// first entry.
+// A node whose release does not support the cluster version cannot join, because it would stop at the first entry that it had to
+// apply.
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -111,7 +108,7 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 		network := newNet()
 		var elected atomic.Bool
 		network.onCall = func(from, _, _ string, _ []byte) error {
-			if from == "n3" && !elected.Load() { // n3 answers calls, but does not learn that all founders are there
+			if from == "n3" && !elected.Load() { // n3 responds to calls, but cannot contact the other founders
 				return errors.New("connection refused")
 			}
 			return nil

@@ -15,7 +15,7 @@ type wiring struct {
 	trans   raft.Transport
 }
 
-// rewire changes what the Raft of a node is started with.
+// rewire applies changes to the parts with which the node starts Raft.
 func rewire(c *Config, changes ...func(*wiring)) {
 	start := c.withDefaults().StartRaft
 	c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, trans raft.Transport) (*raft.Raft, error) {
@@ -27,10 +27,10 @@ func rewire(c *Config, changes ...func(*wiring)) {
 	}
 }
 
-// withoutLogGuard lets Raft do to its log whatever it wants.
+// withoutLogGuard removes the safety checks that wrap the Raft log.
 func withoutLogGuard(w *wiring) { w.log = w.log.(*raftlog.Guarded).Log }
 
-// withoutSnapshotFlush makes snapshots that do not make the state durable.
+// withoutSnapshotFlush makes Raft's snapshots skip the flush of the state.
 func withoutSnapshotFlush(w *wiring) { w.machine = lazyMachine{w.machine.(raft.BatchingFSM)} }
 
 type lazyMachine struct{ raft.BatchingFSM }
@@ -42,7 +42,7 @@ type lazySnapshot struct{}
 func (lazySnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (lazySnapshot) Release()                             {}
 
-// acceptFormerMembers lets Raft receive the messages of members that a recovery left behind.
+// acceptFormerMembers disables the filters that drop Raft messages from former members.
 func acceptFormerMembers(w *wiring) {
 	filter := w.trans.(*transport.Filter)
 	filter.FormerMembers = nil
@@ -56,7 +56,7 @@ func withoutRPCFilter(w *wiring) {
 	f.Transport = deaf{f.Transport}
 }
 
-// deaf is a transport on which nothing arrives.
+// deaf is a transport that never delivers an incoming RPC.
 type deaf struct{ raft.Transport }
 
 func (deaf) Consumer() <-chan raft.RPC { return nil }

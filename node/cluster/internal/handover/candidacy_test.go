@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An unhealthy node waits before it stands for election, so that a healthy one wins: five election time-outs if it is
-// impaired, and eight if it is unable to lead. The time-out here is 2 s.
+// An unhealthy node delays its campaign so that a healthy node can win: by five election timeouts if it is impaired, and by eight
+// if it is unable to lead. The election timeout here is 2 s.
 func TestElectionDelay(t *testing.T) {
 	t.Parallel()
 	for grade, want := range map[wire.Fitness]time.Duration{

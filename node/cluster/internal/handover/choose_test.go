@@ -76,8 +76,8 @@ func TestChooseSuccessor(t *testing.T) {
 	}
 }
 
-// A poll holds the answers of the other voters. majorityAnswered counts the leader too, but needs at least one answer.
-// healthyMajority needs a majority of healthy voters without the leader.
+// majorityAnswered counts the leader toward the majority, but needs at least one response from another voter. healthyMajority
+// needs a majority of healthy voters without the leader.
 func TestPollMajorities(t *testing.T) {
 	t.Parallel()
 	var healthy candidate

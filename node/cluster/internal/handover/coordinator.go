@@ -13,7 +13,7 @@ import (
 
 // Coordinator transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
 type Coordinator struct {
-	Name            string // of this node
+	Name            string // this node's name
 	ElectionTimeout time.Duration
 	CatchUpTimeout  time.Duration // how long to wait for a successor that is behind
 
@@ -27,14 +27,14 @@ type Coordinator struct {
 	Transfers   *TransferWatch
 }
 
-// TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than
-// this node. It is for a leader that shuts down or leaves the cluster.
+// TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than this
+// node. A leader calls it before it shuts down or leaves the cluster.
 func (c *Coordinator) TransferToBest(ctx context.Context) error {
 	return c.transfer(ctx, func(candidate) error { return nil })
 }
 
-// TransferOnRequest transfers leadership for an operator: to the named voter or, if name is empty, to the healthiest one. It
-// refuses a voter that is less healthy than this node, because that voter would hand leadership back.
+// TransferOnRequest transfers leadership at an operator's request, to the named voter or, if name is empty, to the healthiest
+// one. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
 func (c *Coordinator) TransferOnRequest(ctx context.Context, name string) error {
 	ownRank := c.Health.Assess().All().Rank()
 	return c.transfer(ctx, requestedFilter(name, ownRank))
@@ -48,8 +48,8 @@ func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
 	return c.TransferTo(successor)
 }
 
-// findSuccessor returns the name of the next leader. If the acceptable voters are only behind, it polls again for up to
-// CatchUpTimeout. Writes continue meanwhile.
+// findSuccessor returns the name of the next leader. If an acceptable voter exists but has not caught up, it keeps polling for up
+// to CatchUpTimeout. Writes continue meanwhile.
 func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string, error) {
 	commit := c.Raft.CommitIndex()
 	started := time.Now()
@@ -69,8 +69,8 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 	return "", peerrpc.ErrNoLeader
 }
 
-// TransferTo has Raft transfer leadership to the named voter, without checking its health. The target is always named,
-// because Raft's own choice can be a dead node.
+// TransferTo transfers leadership to the named voter without checking its health. The target is never left to Raft, which might
+// choose a dead node.
 func (c *Coordinator) TransferTo(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 
 // stepDownDelay is how long another voter must have been healthier before the leader steps down. A fault may hit all nodes at
 // once, and the leader may merely be the first to notice. The delay gives the other voter two rounds of health probes to notice
-// it too, so that leadership does not move for nothing.
+// it too, so that leadership does not move needlessly.
 const stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
 // action is what an unhealthy leader does after a poll.
@@ -26,12 +26,12 @@ const (
 	actionStay     action = "stay"     // there is no reason to step down
 	actionWait     action = "wait"     // there is a reason, but it has not lasted for stepDownDelay
 	actionTransfer action = "transfer" // another voter is healthier
-	actionMute     action = "mute"     // the leader is cut off from the majority, and knows no successor
+	actionMute     action = "mute"     // the leader is cut off from the majority, and has no successor
 )
 
-// decideStepDown returns what a leader with these faults does, and when its step-down is due. The caller passes that time as
-// dueAt to the next call; it is zero while there is no reason to step down. hasMuted says that the leader has muted itself already
-// during the current network fault, which it does only once.
+// decideStepDown returns the next action for a leader with the given faults, and the time at which its step-down is due. That
+// time is zero while there is no reason to step down, and the caller passes it back as dueAt in the next call. hasMuted is true
+// if the leader has already muted itself during the current network fault; it does so only once.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Rank())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
@@ -54,11 +54,12 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 	return actionMute, dueAt
 }
 
-// electionHelps reports whether a leader that has found no successor should mute itself, to force an election. That helps if it
-// is unable to lead while a majority is healthy: its own fault may be what keeps these voters from catching up.
+// electionHelps reports whether a leader that has found no successor should stop its heartbeats to force an election. That helps
+// if the leader is unable to lead while a majority is healthy, because the leader's own fault may be what keeps those voters from
+// catching up.
 //
-// The same node may win that election again. To avoid an endless series of elections, the caller then sets minCommit above the
-// commit index, so that the node mutes itself again only after something new was committed.
+// The same node may win that election. To avoid an endless series of elections, the caller then sets minCommit above the commit
+// index, so that the node forces another election only after a new entry has been committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
 	return faults.Grade() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

@@ -12,9 +12,8 @@ func faultOf(ability wire.Ability, grade wire.Fitness) health.Faults {
 	return health.Faults{health.NewFault(ability, grade, "a fault")}
 }
 
-// pollOf returns the poll of a cluster with this many voters. Each further argument is the faults of a voter that
-// answers.
-// nil stands for a healthy voter.
+// pollOf returns a poll result for a cluster with the given number of voters. Each further argument lists the faults of one voter
+// that responded, and is nil for a healthy voter.
 func pollOf(voters int, answers ...health.Faults) pollResult {
 	poll := pollResult{voters: voters}
 	for _, faults := range answers {
@@ -23,8 +22,8 @@ func pollOf(voters int, answers ...health.Faults) pollResult {
 	return poll
 }
 
-// A leader with a fault transfers leadership if a healthier voter answers. Otherwise, if it is cut off from the
-// majority, it mutes itself once, to force an election. Both wait for stepDownDelay, unless its clock is wrong.
+// A leader with a fault transfers leadership if a healthier voter responds. Otherwise, if it is cut off from the majority, it
+// stops its heartbeats once to force an election. Both actions wait for stepDownDelay, unless the leader's clock is wrong.
 func TestDecideStepDown(t *testing.T) {
 	t.Parallel()
 	slow := faultOf(wire.AbilityStore, wire.Impaired)
@@ -39,7 +38,7 @@ func TestDecideStepDown(t *testing.T) {
 
 	for _, tt := range []struct {
 		name      string
-		faults    health.Faults // of the leader
+		faults    health.Faults // the leader's faults
 		poll      pollResult
 		hasMuted  bool
 		dueAt     time.Time // the end of the delay, from the previous decision
@@ -98,8 +97,8 @@ func TestDecideStepDown(t *testing.T) {
 	}
 }
 
-// Forcing an election helps only if the leader is unable to lead, the healthy others are a majority, and the commit
-// index has reached minCommit. The last condition prevents an endless series of elections.
+// Forcing an election helps only if the leader is unable to lead, the healthy followers form a majority, and the commit index has
+// reached minCommit. The last condition prevents an endless series of elections.
 func TestElectionHelps(t *testing.T) {
 	t.Parallel()
 	const minCommit = 10

@@ -13,41 +13,42 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// EarlyElection starts an election when the lease of a leader that refuses connections has ended, without Raft's random wait.
-// That wait also keeps the followers from splitting the vote, so EarlyElection picks one of them during the pre-vote.
-// See node/cluster/DESIGN.md, "A leader whose process is gone".
+// EarlyElection shortens failover when the leader's process is gone. If the leader refuses connections, it starts an election as
+// soon as the lease has expired, without Raft's random delay. That delay normally prevents split votes, so EarlyElection picks a
+// single candidate during the pre-vote instead. See node/cluster/DESIGN.md, "A leader whose process is gone".
 //
 // Only one goroutine may call Watch. The other methods are safe for concurrent use.
 type EarlyElection struct {
-	Name            string // of this node
+	Name            string // this node's name
 	ElectionTimeout time.Duration
 	LeaseTimeout    time.Duration
 
 	Life      *lifecycle.Lifetime
 	Raft      TimerRaft
 	Candidacy *Candidacy
-	Outage    func(name string) (time.Duration, error) // the error is that of the last call, if the node did not answer it
+	Outage    func(name string) (time.Duration, error) // the error is that of the last call to the node, if it failed
 	LogEnd    func() (index, term uint64)
 
-	leaderGone bool // Raft's heartbeat timeout is lowered to the lease
+	leaderGone bool // true while Raft's heartbeat timeout is lowered to LeaseTimeout
 	campaign   atomic.Pointer[campaign]
 }
 
 // campaign is this node's attempt to win an early election.
 type campaign struct {
 	term     uint64
-	ctx      context.Context // is cancelled by withdraw, and expires when Raft's own timeout has passed on every voter
+	ctx      context.Context // cancelled by withdraw; expires once Raft's own timeout has passed on every voter
 	withdraw context.CancelFunc
 	rivals   map[raft.ServerID]*rival
 }
 
-// rival is another member during a campaign.
+// rival tracks another member, a potential competitor, during a campaign.
 type rival struct {
-	refused    atomic.Bool   // this node has refused it a pre-vote
-	leaderless chan struct{} // closed at that refusal: a node that asks for pre-votes also grants them
+	refused    atomic.Bool   // this node has rejected a pre-vote request from the rival
+	leaderless chan struct{} // closed at that rejection: a node that requests pre-votes also grants them
 }
 
-// Watch has Raft give up on a leader whose process seems gone. leader is the one that this node knows, or "". Call it regularly.
+// Watch makes Raft time out early on a leader whose process seems to be gone. leader is the name of this node's current leader,
+// or "" if it has none. Call Watch periodically.
 func (e *EarlyElection) Watch(leader string) {
 	gone := e.isGone(leader)
 	if gone == e.leaderGone {
@@ -61,11 +62,12 @@ func (e *EarlyElection) Watch(leader string) {
 		e.beginCampaign()
 	}
 
-	// A lower timeout makes Raft check its last contact at once. Config.Validate has made sure that Raft accepts both values.
+	// Lowering the timeout makes Raft check its last leader contact at once. Reconfigure cannot fail, because Config.Validate has
+	// checked both values.
 	_ = e.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.HeartbeatTimeout = timeout })
 }
 
-// isGone reports whether the leader has been silent for a whole lease, and has refused the last call.
+// isGone reports whether the leader has been silent for a whole lease, and the last call to it failed with "connection refused".
 func (e *EarlyElection) isGone(leader string) bool {
 	if leader == "" || leader == e.Name || time.Since(e.Raft.LastContact()) < e.LeaseTimeout {
 		return false
@@ -89,17 +91,17 @@ func (e *EarlyElection) beginCampaign() {
 	e.campaign.Store(c)
 }
 
-// campaignAgainst returns the running campaign for a term, if there is one and it knows the member.
+// campaignAgainst returns the current campaign, and reports whether it is still running, is for term, and has member as a rival.
 func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*campaign, bool) {
 	c := e.campaign.Load()
 	return c, c != nil && c.term == term && c.ctx.Err() == nil && c.rivals[member] != nil
 }
 
-// Canvass calls ask, which requests a voter's pre-vote for a term, and returns the result that Raft should count.
+// RequestPreVote requests a voter's pre-vote for term by calling ask, and returns the result that Raft should count.
 //
-// A voter refuses until it has given up on the leader too, and Raft would ask again only after an election timeout. So during a
-// campaign, Canvass asks again when the voter asks for a pre-vote itself. An unhealthy voter never does, so Canvass also asks
-// once after a pause that is longer than the time between two heartbeats.
+// A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. So
+// during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never does that,
+// so it also retries once after a pause that is longer than the heartbeat interval.
 func (e *EarlyElection) Canvass(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
@@ -127,9 +129,9 @@ func (e *EarlyElection) Canvass(voter raft.ServerID, term uint64, ask func() (bo
 	}
 }
 
-// RefusePreVote refuses the first pre-vote that a weaker rival requests during a campaign, and reports whether it did. A stronger
-// rival's request ends the campaign, unless the election has begun. The stronger node has the longer log or, with equal logs, the
-// name that sorts first.
+// RefusePreVote rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
+// request makes this node withdraw, unless its election has already begun. The stronger node is the one with the more up-to-date
+// Raft log or, if the logs are equal, the name that sorts first.
 func (e *EarlyElection) RefusePreVote(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {

@@ -21,11 +21,11 @@ const (
 
 // StepDown makes an unhealthy leader give up leadership.
 //
-// An unhealthy node is either impaired, for example by a slow disk, or unable to lead. Both transfer leadership to a healthier
-// voter. If no transfer works, an impaired leader stays and tries again. An unable one mutes its Raft traffic, so that the others
-// time out and elect a new leader.
+// An unhealthy node is either impaired, for example by a slow disk, or unable to lead. In both cases it transfers leadership to a
+// healthier voter. If the transfer fails, an impaired leader stays and retries. A leader that is unable to lead stops its Raft
+// traffic ("mutes itself"), so that the others time out and elect a new leader.
 type StepDown struct {
-	Name          string // of this node
+	Name          string // this node's name
 	Life          *lifecycle.Lifetime
 	Raft          Raft
 	Health        Health
@@ -38,18 +38,18 @@ type StepDown struct {
 
 	count atomic.Uint64
 
-	// Only the goroutine of Run uses these fields.
+	// Only Run's goroutine uses these fields.
 	stepDownAt      time.Time // zero while there is no reason to step down
 	nextPollAt      time.Time
-	mutedWhenCutOff bool   // during the current network fault, the node has muted itself without knowing a successor
-	minCommitToMute uint64 // after forcing an election, the node forces no other until the commit index has reached this
+	mutedWhenCutOff bool   // the node has already muted itself, without a successor, during the current network fault
+	minCommitToMute uint64 // commit index to reach before the node may force another election
 	lastCountedTerm uint64
 }
 
 // Count returns the number of terms in which this node stepped down, or tried to.
 func (s *StepDown) Count() uint64 { return s.count.Load() }
 
-// Run checks this node whenever it leads, until it closes.
+// Run checks this node's health while it is the leader, and steps down if necessary. It returns when the node closes.
 func (s *StepDown) Run() { s.Life.Repeat(checkInterval, s.check) }
 
 func (s *StepDown) check() {
@@ -70,14 +70,14 @@ func (s *StepDown) check() {
 
 	s.pollAndAct(term, faults)
 
-	// If this node still leads, no other leader is coming. So if its clock is wrong, let writes fail at once with that reason,
-	// instead of waiting for a new leader.
+	// If this node is still the leader, no new leader is on its way. So if its clock is wrong, make writes fail at once with that
+	// reason instead of waiting for a new leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Clocks.Fault())
 	}
 }
 
-// faultsAsLeader returns this node's active faults, or nil if it does not act as the leader.
+// faultsAsLeader returns this node's active faults. It returns nil if the node is not the leader, has failed, or is muted.
 func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
 	if !s.Raft.IsLeader() || s.Life.Err() != nil || s.Replication.IsMuted(term) {
 		return nil
@@ -85,7 +85,7 @@ func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
 	return s.Health.Assess().Active
 }
 
-// pollAndAct polls the other voters, and does what decideStepDown says.
+// pollAndAct polls the other voters, and carries out the action that decideStepDown returns.
 func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthierFilter(faults.Rank()))
 	now := time.Now()

@@ -9,31 +9,31 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// TransferWatch fails the node when a leadership transfer hangs.
+// TransferWatch stops the node with an error when a leadership transfer hangs.
 //
-// After an interrupted transfer, hashicorp/raft can refuse all writes with ErrLeadershipTransferInProgress forever. Only a
+// After an interrupted transfer, hashicorp/raft can reject all writes with ErrLeadershipTransferInProgress forever, and only a
 // restart helps. TransferWatch is safe for concurrent use.
 type TransferWatch struct {
-	Interval time.Duration // between two checks
+	Interval time.Duration // time between checks
 	Timeout  time.Duration // how long one transfer may block writes
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 
 	// Events since the last check.
-	suspected   atomic.Bool // see Suspect
-	newTransfer atomic.Bool // Raft has accepted a new transfer, so the previous one does not hang
+	suspected   atomic.Bool // set by SuspectHang
+	newTransfer atomic.Bool // Raft has accepted a new transfer, so the previous one is not hung
 }
 
-// Suspect records a sign of a hanging transfer: Raft refused a write because of a transfer, or a transfer failed.
+// SuspectHang records a sign of a hung transfer: Raft rejected a write because of a transfer, or a transfer failed.
 func (w *TransferWatch) Suspect() { w.suspected.Store(true) }
 
 func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
 
-// Run checks for a hanging transfer, until the node closes or Run has failed it.
+// Run checks periodically for a hung transfer. It returns when the node closes, or after it has stopped the node.
 func (w *TransferWatch) Run(leader Leader) {
 	ticker := time.Tick(w.Interval)
 
-	var blocked lifecycle.Stopwatch // runs while every check finds writes refused
+	var blocked lifecycle.Stopwatch // runs for as long as every check finds writes rejected
 	for {
 		select {
 		case <-ticker:
@@ -41,7 +41,7 @@ func (w *TransferWatch) Run(leader Leader) {
 			return
 		}
 
-		// Clients may write rarely. If none was refused since the last check, find out with a write of our own.
+		// Client writes may be rare. If none was rejected since the last check, probe with a write of our own.
 		if blocked.Running() && !w.suspected.Load() && leader.Leading() != nil {
 			w.probe(leader)
 		}
@@ -55,7 +55,7 @@ func (w *TransferWatch) Run(leader Leader) {
 			blocked.Reset()
 		}
 
-		maxGap := 2 * w.Interval // a longer gap between two checks is a process pause, and counts only in part
+		maxGap := 2 * w.Interval // caps the time counted between two checks, in case the process was paused
 		if elapsed := blocked.Lap(time.Now(), maxGap); elapsed > w.Timeout {
 			w.Life.Fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: "+
 				"the node must be restarted", elapsed.Round(time.Millisecond)))
@@ -64,8 +64,8 @@ func (w *TransferWatch) Run(leader Leader) {
 	}
 }
 
-// probe attempts a write: a tick, which is an entry without a client's command. The result can be ignored, because AppendTick
-// itself calls Suspect if Raft refuses the write because of a transfer.
+// probe tries to append a tick, which is an entry without a client's command. It ignores the result, because AppendTick itself
+// calls SuspectHang if Raft rejects the write because of a transfer.
 func (w *TransferWatch) probe(leader Leader) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.Interval)
 	defer cancel()

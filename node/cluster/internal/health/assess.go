@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recoveryPeriod is how long a node still counts as impaired after a fault has ended. It keeps leadership away from a node
-// whose fault comes and goes.
+// recoveryPeriod is how long a node stays impaired after a fault has cleared. It keeps leadership away from a flapping node.
 const recoveryPeriod = 5 * time.Second
 
 // Result is the latest result of one health check.
@@ -21,32 +20,32 @@ type Result struct {
 	Ability wire.Ability
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
-	lingers bool         // after a failure has ended, the node stays impaired for recoveryPeriod
-	backlog bool         // the check is Monitor.Backlog
+	lingers bool         // the node stays impaired for recoveryPeriod after a failure has cleared
+	backlog bool         // this result comes from Monitor.Backlog
 }
 
 // Assessment is the health of a node. It has at most one fault for each ability.
 type Assessment struct {
 	Active     Faults
-	Recovering Faults // ended less than recoveryPeriod ago
+	Recovering Faults // faults that cleared less than recoveryPeriod ago
 
-	OnlyBehind bool // the store has a fault, and of its checks only that of the backlog fails
+	OnlyBehind bool // the only failing storage check is the backlog of unapplied entries
 
 	errs map[wire.Ability]error // the error behind each fault
 }
 
-// All returns the active faults, followed by the ones that have just ended.
+// AllFaults returns the active faults, followed by the recently cleared ones.
 func (a Assessment) All() Faults { return slices.Concat(a.Active, a.Recovering) }
 
-// Warning returns one of the faults as an error whose text anybody may see. The fault's Reason is only for the operator.
+// PublicWarning returns fault as an error whose text is safe to show to anybody. fault.Reason has details for the operator only.
 func (a Assessment) Warning(fault wire.HealthFault) error {
 	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
 }
 
-// Recovered reports whether the node has faults, but all of them have just ended.
+// Recovered reports whether the node's only faults are recently cleared ones.
 func (a Assessment) Recovered() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
 
-// pastFailure is the latest failure of a check whose failures linger (Result.lingers).
+// pastFailure is the latest failure of a check that has Result.lingers set.
 type pastFailure struct {
 	err error
 	at  time.Time

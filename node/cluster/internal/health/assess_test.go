@@ -9,15 +9,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A node's grade is that of its worst fault, and each ability has at most one fault. A fault that has ended leaves the
-// node impaired for recoveryPeriod. Recovered means that only such past faults remain.
+// A node's grade is that of its worst fault, and each ability has at most one fault. A cleared fault leaves the node impaired for
+// recoveryPeriod. Recovered is true if only such cleared faults remain.
 func TestAssess(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
 	slow := Result{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
 	noKey := Result{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
-	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // passed: the grade counts only with an error
+	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // a passing check; grade applies only if err is set
 	wasFull := func(ago time.Duration) map[wire.Ability]pastFailure {
 		return map[wire.Ability]pastFailure{wire.AbilityStore: {err: full.err, at: now.Add(-ago)}}
 	}
@@ -60,7 +60,7 @@ func TestAssess(t *testing.T) {
 	}
 }
 
-// A lower rank is healthier. The worst fault counts most, and a further fault makes the rank worse.
+// A lower rank is healthier. The worst fault dominates the rank, and each additional fault makes it worse.
 func TestRankOrdersByHarm(t *testing.T) {
 	t.Parallel()
 	slow := NewFault(wire.AbilityStore, wire.Impaired, "slow")
@@ -78,15 +78,15 @@ func TestRankOrdersByHarm(t *testing.T) {
 	}
 }
 
-// offsetFromMajority says how far n1's clock is ahead of the median of the voters' clocks, its own included. That is
-// known only if n1 and the voters with usable reports are a majority.
+// offsetFromMajority returns how far n1's clock is ahead of the median of the voters' clocks, its own included. The offset is
+// known only if n1 and the voters with usable reports form a majority.
 func TestOffsetFromMajority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	behind := report.Received{At: now, ClockAhead: -time.Minute}
 	old := report.Received{At: now.Add(-report.MaxAge - 1), ClockAhead: -time.Minute}
 
-	// This report's Skew differs from n1's present one (0), so n1's clock was set after it arrived.
+	// This report's Skew differs from n1's current skew (0), which means that n1's clock was stepped after the report arrived.
 	beforeStep := report.Received{At: now, ClockAhead: -time.Minute, Skew: time.Minute}
 
 	for _, tt := range []struct {

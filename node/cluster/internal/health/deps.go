@@ -1,6 +1,6 @@
 package health
 
-// This file declares what the package needs from the rest of the node.
+// This file declares the interfaces that the package needs from the rest of the node.
 
 import (
 	"context"
@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft is what the checks read from Raft.
+// Raft is the read-only view of Raft that the health checks use.
 type Raft interface {
 	IsLeader() bool
 	CommitIndex() uint64
 	Members() raft.Configuration
 }
 
-// Caller calls the other nodes.
+// Caller sends RPCs to the other nodes.
 type Caller interface {
 	Call(ctx context.Context, name, method string, request, reply any) error
 }

@@ -19,13 +19,11 @@ type Disk interface {
 // ProbeFile is the name of the file that LocalDisk.Probe writes. Its content has no meaning.
 const ProbeFile = "alive"
 
-// LocalDisk is the Disk of this machine.
+// LocalDisk implements Disk with the real file system.
 type LocalDisk struct{}
 
-// Free implements Disk.
 func (LocalDisk) Free(dir string) (uint64, error) { return vfsutil.Free(dir) }
 
-// Probe implements Disk.
 func (LocalDisk) Probe(dir string) error {
 	f, err := os.OpenFile(filepath.Join(dir, ProbeFile), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

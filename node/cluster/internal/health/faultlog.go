@@ -9,23 +9,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How long a follower may lack committed entries before that is logged. It is ordinary after a join, a restart or a burst of writes.
+// How long a follower may lag behind the commit index before this is logged. Lag is normal after a join, restart or write burst.
 const (
-	quietPeriod   = 5 * time.Second // then it is a warning
-	catchUpPeriod = time.Minute     // then it is an error
+	quietPeriod   = 5 * time.Second // after this, log a warning
+	catchUpPeriod = time.Minute     // after this, log an error
 )
 
 // faultLog logs each fault when it begins, when it becomes an error, and when it ends.
 type faultLog struct {
-	name  string // of this node
+	name  string // this node's name
 	event event.Reporter
 
-	faults      Faults                // the logged ones, at the last update
-	errors      map[wire.Ability]bool // the faults among them that were logged as errors
+	faults      Faults                // the faults that were in the log as of the last update
+	errors      map[wire.Ability]bool // which of those faults were logged as errors
 	behindSince time.Time             // zero unless the node was behind at the last update
 }
 
-// update logs what has changed. onlyBehind says that the store's fault is the lack of committed entries, and not its disk.
+// update logs the changes since its last call. onlyBehind is true if the storage fault is replication lag, not a disk problem.
 func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 	if !onlyBehind {
 		l.behindSince = time.Time{}

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// DiskFullRetryAfter is the Retry-After for a client whose write is refused for lack of space. It is long, because an
-// operator has to make room first.
+// DiskFullRetryAfter is the Retry-After for a write that is rejected for lack of disk space. It is long, because an operator has
+// to free space first.
 const DiskFullRetryAfter = 10 * time.Second
 
 // FreeSpace keeps a reserve of free bytes on the file system of the Raft log, so that accepted writes can still be flushed.
@@ -23,7 +23,7 @@ type FreeSpace struct {
 	dir     string
 	reserve uint64
 
-	measuredAt atomic.Int64  // clock.Steady, in ns, when Check last measured; 0 before that
+	measuredAt atomic.Int64  // clock.Steady, in ns, of Check's last measurement; initially 0
 	free       atomic.Uint64 // the last measurement
 }
 
@@ -34,17 +34,16 @@ func NewFreeSpace(disk Disk, dir string, reserve uint64) *FreeSpace {
 	return f
 }
 
-// Priority says how much of the reserve a write may use.
+// Priority determines how much of the free-space reserve a write may use.
 type Priority int
 
-// The priorities of writes.
 const (
 	Ordinary  Priority = iota // uses none of the reserve
-	Urgent                    // a recovery, whose window does not wait for a disk, or a status such as a suspension
-	Essential                 // a seal or another entry of the node's own; without seals, all proofs expire
+	Urgent                    // a key recovery, which has a deadline, or a status change such as a suspension
+	Essential                 // a seal or another entry that the node creates itself; without seals, all proofs expire
 )
 
-// floor returns how many bytes must be free for a write.
+// floor returns the minimum free bytes at which a write of this priority is accepted.
 func (f *FreeSpace) floor(priority Priority) uint64 {
 	switch priority {
 	case Urgent:
@@ -56,8 +55,8 @@ func (f *FreeSpace) floor(priority Priority) uint64 {
 	return f.reserve
 }
 
-// Check returns an error of kind Unavailable if too little is free for a write of this priority. It measures at most once a second.
-// While one call measures, concurrent calls use the previous measurement.
+// Check returns an error of kind Unavailable if there is too little free space for a write of this priority. It measures at most
+// once a second. While one call measures, concurrent calls use the previous measurement.
 func (f *FreeSpace) Check(priority Priority) error {
 	now := int64(clock.Steady())
 	measuredAt := f.measuredAt.Load()
@@ -79,11 +78,11 @@ func (f *FreeSpace) Check(priority Priority) error {
 	}
 }
 
-// Free returns the last measurement, in bytes.
+// Free returns the most recently measured free space, in bytes.
 func (f *FreeSpace) Free() uint64 { return f.free.Load() }
 
-// Measure asks the file system how many bytes an unprivileged process may still write. If that fails, it returns the
-// maximum, so that writes are attempted and report their own errors.
+// Measure queries the file system for the bytes that an unprivileged process may still write. If the query fails, it returns
+// math.MaxUint64, so that writes are attempted and report their own errors.
 func (f *FreeSpace) Measure() uint64 {
 	free, err := f.disk.Free(f.dir)
 	if err != nil {

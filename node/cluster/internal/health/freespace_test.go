@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// The free space is known before the first call of Check. Otherwise callers would see a full disk while the first
-// measurement was under way.
+// NewFreeSpace takes the first measurement itself. Otherwise concurrent callers of Check would see a full disk while the first
+// measurement was in progress.
 func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte

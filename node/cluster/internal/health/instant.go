@@ -5,7 +5,7 @@ import "time"
 // Instant is one moment, read from both clocks of this machine. Neither clock alone measures elapsed time safely: the
 // monotonic clock stops while the machine is suspended, and the wall clock can be set.
 type Instant struct {
-	Monotonic time.Duration // since Clocks.Epoch; negative before it
+	Monotonic time.Duration // time since Clocks.MonotonicBase; may be negative
 	Wall      time.Time
 }
 
@@ -15,8 +15,8 @@ func (i Instant) Skew() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 
-// Since returns the time from earlier to i, by whichever clock shows more. If the wall clock was set forward, the result is
-// too long. That is the safe side: data seem older than they are.
+// Since returns the time elapsed from earlier to i, using whichever clock shows more. If the wall clock was set forward, the
+// result is too long. That errs on the safe side, because data then seems older than it is.
 func (i Instant) Since(earlier Instant) time.Duration {
 	return max(i.Monotonic-earlier.Monotonic, i.Wall.Sub(earlier.Wall), 0)
 }

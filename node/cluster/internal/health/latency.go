@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// SlowOperation is how long a disk write or a signature may take before it counts as slow.
+// SlowThreshold is the duration above which a disk write or a signing operation is considered slow.
 const SlowOperation = time.Second
 
-// Latency tracks for how long one kind of operation has been slow without a break. One fast operation ends the streak, so a
-// machine that is merely busy does not look unhealthy.
+// Latency tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so a machine
+// that is merely busy does not look unhealthy.
 //
 // It is safe for concurrent use, but times one operation at a time. The zero value is ready to use.
 type Latency struct {
 	mu      sync.Mutex
-	started time.Time     // of the operation in progress; zero if there is none
+	started time.Time     // start of the operation in progress; zero if there is none
 	streak  time.Duration // total time of the latest consecutive slow operations
 }
 
@@ -29,8 +29,8 @@ func (l *Latency) Measure(operation func() error) error {
 	return operation()
 }
 
-// record counts a finished operation. A very long one counts only in part, because the whole process may have been paused, and
-// a single pause must not look like a lasting slowness.
+// record adds a finished operation to the streak, or ends the streak if the operation was fast. The added time is capped, so that
+// a single pause of the whole process does not look like persistent slowness.
 func (l *Latency) record(took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,7 +43,7 @@ func (l *Latency) record(took time.Duration) {
 	l.streak += min(took, 6*SlowOperation)
 }
 
-// SlowFor returns the length of the current streak, including a slow operation in progress. It is 0 if there is no streak.
+// SlowFor returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
 func (l *Latency) SlowFor() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -20,11 +20,11 @@ const (
 
 // A Check is a health check that another package runs.
 type Check interface {
-	// Fault returns the latest result: nil if all is well. It must not block.
+	// Fault returns the error from the latest check, or nil if it passed. It must not block.
 	Fault() error
 }
 
-// ReplicationCheck fails when a leader's entries reach no majority.
+// ReplicationCheck fails when a leader's entries do not reach a majority.
 type ReplicationCheck interface {
 	Check
 	// Sample updates the result of Fault.
@@ -41,11 +41,11 @@ type SignerCheck interface {
 // Monitor combines all health checks of this node into one Assessment. It only reads results that the checks have stored,
 // so it never waits for the disk, another node or Raft. It is safe for concurrent use.
 type Monitor struct {
-	Name  string // of this node
+	Name  string // this node's name
 	Life  *lifecycle.Lifetime
 	Event event.Reporter
 
-	IsRemoved func() bool // reports whether this node knows that it is no member any more
+	IsRemoved func() bool // reports whether this node has learned that it was removed from the cluster
 
 	Contacts    *Contacts
 	Clocks      *Clocks
@@ -62,9 +62,8 @@ type Monitor struct {
 // Results returns the latest result of every check. Each check tests one ability that a leader needs, and its grade says whether
 // a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
 //
-// Most failures linger: the node counts as impaired for a few more seconds after them, because one good probe does not prove that
-// the fault is over. The clock and the backlog are measured directly, so their recovery is certain and their failures do not
-// linger.
+// Most failures linger: the node stays impaired for a few seconds after they clear, because one good probe does not prove that
+// the fault is over. Clock and backlog failures do not linger, because they are measured directly.
 func (m *Monitor) Results() []Result {
 	return []Result{
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},
@@ -97,7 +96,7 @@ func (m *Monitor) Assess() Assessment {
 	return assess(results, m.past, now)
 }
 
-// Suspected returns the abilities that are slow now, even if not yet for long enough to count as a fault.
+// SlowAbilities returns the abilities that are currently slow, even if not yet for long enough to be a fault.
 func (m *Monitor) Suspected() []wire.Ability {
 	var abilities []wire.Ability
 	if m.Storage.slow() {
@@ -116,16 +115,16 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.Sample()
 
-		// If the node's own clock check (clock.Watch) has a warning, it has logged that itself. So leave the clock's fault
-		// out, or it would be logged twice. The exception is a clock fault that this loop has logged already, as when the
-		// clock differed from the other nodes'. That must stay in the list, or the log would report a recovery.
-		behind := m.Backlog.Fault() != nil // also asked before the assessment, because the backlog can end meanwhile
+		// The local clock check (clock.Watch) logs its own warnings, so omit the clock fault here to avoid logging it twice. Keep
+		// it, however, if this loop has already logged a clock fault, such as an offset from the other nodes. Dropping it then
+		// would be logged as a recovery.
+		behind := m.Backlog.Fault() != nil // also checked before Assess, because the backlog can clear meanwhile
 		faults := m.Assess().All()
 		if m.Clocks.Warning(AnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
-		if m.IsRemoved() { // the others refuse its calls, as they should, and it has logged its removal
+		if m.IsRemoved() { // its calls are rightly rejected, and its removal has been logged
 			return
 		}
 		onlyBehind := (behind || m.Backlog.Fault() != nil) && m.Storage.checkWritable() == nil

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
 
-// maxClockStep is how far this node's clock may be set before earlier reports stop counting. A report holds the sender's
-// offset from this node's clock, which is outdated once this clock has been set.
+// maxClockStep is the largest step of this node's clock after which earlier reports are still used. A report holds the sender's
+// offset from this node's clock, and a larger step makes that offset invalid.
 const maxClockStep = clock.MaxOffset / 10
 
 // offsetFromMajority returns how far the clock of node self is ahead of the median of the voters' clocks, its own included.

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Storage is the storage check. It finds out whether this node can append and apply Raft entries, and fast enough. It watches
-// the node's real writes, and probes the disk with a small write of its own.
+// Storage is the storage health check. It checks that this node can append and apply Raft entries fast enough. It watches the
+// node's real writes, and probes the disk with a small write of its own.
 type Storage struct {
 	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
 	Space        *FreeSpace
@@ -29,16 +29,16 @@ type Storage struct {
 	probeLatency  Latency
 	appendLatency Latency
 	stuckSamples  atomic.Int64                    // consecutive samples in which an entry was waiting and nothing was applied
-	wasExhausted  atomic.Bool                     // the last result of Exhausted
-	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last snapshot that was offered did not fit
+	wasExhausted  atomic.Bool                     // the last result of DiskExhausted
+	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last offered snapshot was too large for the disk
 
 	// The previous sample. Only the Monitor's goroutine uses these fields.
 	lastWrites   raftlog.Histogram
 	lastProgress fsm.Progress
 }
 
-// Run measures the free space and probes the disk, until the node closes. A standalone node skips the probe: it has no
-// successor to hand over to, and its own writes show a fault.
+// Run periodically measures the free space and probes the disk, until the node closes. A standalone node skips the probe, because
+// it has no successor to hand over to, and its real writes reveal any fault.
 func (s *Storage) Run(standalone bool) {
 	probe := func() error {
 		s.Space.refresh()
@@ -54,7 +54,7 @@ func (s *Storage) Run(standalone bool) {
 	})
 }
 
-// sample records the progress of the log and of the state machine. The Monitor calls it every SampleInterval.
+// sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
 func (s *Storage) sample() {
 	writes := s.Log.Writes()
 	progress := s.Machine.Progress()
@@ -90,7 +90,7 @@ func (s *Storage) hasUnappliedCommand() bool {
 	return err == nil && entry.Type == raft.LogCommand
 }
 
-// checkWritable returns why nothing can be stored, or nil.
+// checkWritable returns an error if this node cannot store or apply entries.
 func (s *Storage) checkWritable() error {
 	if err := s.SnapshotRefusal(); err != nil {
 		return err
@@ -123,8 +123,8 @@ func (s *Storage) checkSpeed() error {
 	return s.CheckHang()
 }
 
-// CheckHang returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the whole
-// timeout, the watchdog stops the node.
+// CheckStalledWrite returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the
+// whole timeout, the watchdog stops the node.
 func (s *Storage) CheckHang() error {
 	limit := s.StallTimeout / 2
 	if stalled := s.Log.Stalled(); stalled > limit {
@@ -141,10 +141,10 @@ func (s *Storage) slowFor() time.Duration {
 	return max(s.probeLatency.SlowFor(), s.appendLatency.SlowFor())
 }
 
-// Exhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first append.
+// DiskExhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first append.
 //
-// It becomes true when a write to the log finds the disk full, and stays true until space is freed. Log.Full alone is not enough,
-// because it describes only the last write: a small one, such as storing a new term, can succeed on a full disk.
+// It becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone is not
+// enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
 func (s *Storage) Exhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.Full())
@@ -152,17 +152,17 @@ func (s *Storage) Exhausted() bool {
 	return exhausted
 }
 
-// snapshotRefusal says why and when this node has refused a snapshot.
+// snapshotRefusal records why and when this node rejected a snapshot.
 type snapshotRefusal struct {
 	err error
 	at  time.Time
 }
 
-// refusalLasts is how long a refusal counts as a fault. A leader repeats its offer sooner.
+// refusalLasts is how long a rejected snapshot is reported as a fault. The leader repeats its offer within this time.
 const refusalLasts = 15 * time.Second
 
-// CheckRoomForSnapshot returns an error if a snapshot of this size does not fit beside the state in dir. The node cannot catch up
-// then, so the error also becomes its fault.
+// CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size next to the current state. The node then
+// cannot catch up, so the error is also reported as a health fault.
 func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
 	needed := size + fsm.ReceiveReserve
 	free, err := s.Space.disk.Free(dir)
@@ -176,7 +176,7 @@ func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
 	return err
 }
 
-// SnapshotRefusal returns the error of CheckRoomForSnapshot, if that was called lately.
+// SnapshotRefusal returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than refusalLasts.
 func (s *Storage) SnapshotRefusal() error {
 	refusal := s.refusal.Load()
 	if refusal == nil || time.Since(refusal.at) >= refusalLasts {

@@ -2,9 +2,9 @@
 //
 // Each phase has a type:
 //   - Lifetime spans the whole run, until the node is closed or fails. It owns the background goroutines. Start reading here.
-//   - Raft is a handle to the Raft library's instance, and tells whether that has started.
-//   - Participation begins later, once the node has checked that its data are not an old copy. Only then may it vote.
+//   - Raft is a handle to the Raft library's instance, and reports whether that instance has started.
+//   - Participation begins later, once the node has checked that its data is not an old copy. Only then may it vote.
 //   - LeaderTerm is a period in which the node leads and may propose entries.
 //
-// The package also has the small synchronization types that the node's background loops need.
+// The package also provides the small synchronization types that the node's background loops need.
 package lifecycle

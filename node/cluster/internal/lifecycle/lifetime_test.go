@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stoppedRaft returns a Raft that has shut down, and whose queues still have room.
+// stoppedRaft returns a Raft instance that has shut down, but whose buffered request channels can still accept requests.
 func stoppedRaft(t *testing.T) *raft.Raft {
 	t.Helper()
 	config := raft.DefaultConfig()
@@ -30,7 +30,7 @@ func stoppedRaft(t *testing.T) *raft.Raft {
 	return r
 }
 
-// synctest.Test fails if a goroutine is still blocked at its end.
+// There is no explicit leak check, because synctest.Test fails if a goroutine is still blocked when the test ends.
 func TestAwaitLeavesNoGoroutineAfterClose(t *testing.T) {
 	requests := map[string]func(*raft.Raft) raft.Future{
 		"Apply":              func(r *raft.Raft) raft.Future { return r.Apply(nil, 0) },
@@ -43,7 +43,8 @@ func TestAwaitLeavesNoGoroutineAfterClose(t *testing.T) {
 				r := stoppedRaft(t)
 				life := New()
 
-				// Raft chooses at random whether it refuses such a request, or queues it and never answers.
+				// After a shutdown, Raft randomly either rejects a request or queues it and never completes it. Repeat to hit
+				// both cases.
 				for range 40 {
 					life.Go(func() {
 						err := life.Await(context.Background(), request(r))

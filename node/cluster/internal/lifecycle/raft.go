@@ -8,13 +8,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// LeaderPollInterval is how often a caller checks again while it waits for a leader or for a configuration change.
+// LeaderPollInterval is the polling interval for callers that wait for a leader or for a configuration change.
 const LeaderPollInterval = 20 * time.Millisecond
 
 // Raft is a handle to a raft.Raft that may not have started yet.
 //
-// The node's log, state machine and transport need the Raft instance, but raft.NewRaft needs them first, and already calls
-// them before it returns. So they get this handle. Code that Raft itself calls must check Started before it uses the
+// The node's Raft log, state machine and transport need the Raft instance, but raft.NewRaft takes them as arguments and calls
+// them before it returns. This handle breaks that cycle. Code that Raft itself calls must check Started before it uses the
 // instance.
 type Raft struct {
 	*raft.Raft
@@ -32,25 +32,24 @@ func (r *Raft) Set(instance *raft.Raft) {
 	close(r.started)
 }
 
-// Started is closed once the instance is set.
+// Started returns a channel that is closed once Set has been called.
 func (r *Raft) Started() <-chan struct{} { return r.started }
 
-// HasStarted reports whether the instance is set.
 func (r *Raft) HasStarted() bool { return isClosed(r.started) }
 
 // IsLeader reports whether Raft is in the leader state. That alone does not allow a proposal: see LeaderTerm.
 func (r *Raft) IsLeader() bool { return r.State() == raft.Leader }
 
-// LeaderName returns the name of the leader that this node knows, or "".
+// LeaderName returns the name of the current leader, or "" if this node knows of none.
 func (r *Raft) LeaderName() string {
 	_, id := r.LeaderWithID()
 	return string(id)
 }
 
-// Members returns the latest Raft configuration that this node knows. It may not be committed yet.
+// Members returns this node's latest Raft configuration, which may not be committed yet.
 func (r *Raft) Members() raft.Configuration { return r.GetConfiguration().Configuration() }
 
-// Reconfigure changes some of Raft's settings. Unlike ReloadConfig, it cannot undo a concurrent change of the others.
+// Reconfigure applies change to Raft's reloadable settings under a lock, so that concurrent changes are not lost.
 func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
@@ -60,7 +59,7 @@ func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(config)
 }
 
-// NotAppended reports whether the error of a Raft future guarantees that the entry is not in the log and never will be.
+// IsNotAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
 // After any other error, the outcome is unknown.
 func NotAppended(err error) bool {
 	switch {
@@ -71,30 +70,29 @@ func NotAppended(err error) bool {
 	return false
 }
 
-// LeaderTerm is a period in which this node may propose: it leads, and has applied an entry of its own in this term. Only
-// then does its state hold everything that earlier leaders committed.
+// LeaderTerm is a period in which this node may propose entries: it is the leader, and has applied an entry of its current term.
+// Only then does its state hold everything that earlier leaders committed.
 //
-// Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new one.
+// Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new LeaderTerm.
 type LeaderTerm struct{ Term uint64 }
 
-// Participation tells whether this node takes part in Raft yet. A starting node first asks the others whether its data are an
-// older copy, with which it must not vote. Until then, Raft runs and the node serves stale reads, but it receives no Raft messages
-// and does not stand for election. Participation is safe for concurrent use.
+// Participation tracks whether this node takes part in Raft yet. A starting node first checks with its peers that its data is not
+// an old copy, with which it must not vote. Until then, Raft runs and the node serves stale reads, but it receives no Raft
+// messages and does not campaign. Participation is safe for concurrent use.
 type Participation struct {
 	once    sync.Once
 	started chan struct{}
 }
 
-// NewParticipation returns the Participation of a node that does not take part yet.
+// NewParticipation returns a Participation that has not started.
 func NewParticipation() *Participation { return &Participation{started: make(chan struct{})} }
 
-// Start lets the node take part. Further calls do nothing.
+// Start lets the node take part in Raft. Further calls do nothing.
 func (p *Participation) Start() { p.once.Do(func() { close(p.started) }) }
 
-// Started is closed by Start.
+// Started returns a channel that is closed when Start is called.
 func (p *Participation) Started() <-chan struct{} { return p.started }
 
-// HasStarted reports whether Start was called.
 func (p *Participation) HasStarted() bool { return isClosed(p.started) }
 
 func isClosed(c <-chan struct{}) bool {

@@ -1,6 +1,6 @@
 package maintenance
 
-// This file implements "dcann cluster check": a comparison of all members' states that an operator asks for.
+// This file implements "dcann cluster check", which compares all members' states at an operator's request.
 
 import (
 	"context"
@@ -18,7 +18,7 @@ type CheckRequest struct {
 	Full bool `cbor:"1,keyasint"` // each member also reads its whole state and Raft log from disk, to find damage
 }
 
-// Check has the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
+// Check makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
 func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
 	release, err := c.Life.AcquireState()
 	if err != nil {

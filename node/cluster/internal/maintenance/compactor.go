@@ -20,17 +20,18 @@ import (
 // needs the entries after the snapshot. If they were truncated meanwhile, it would need another snapshot.
 const SnapshotLogFactor = 8
 
-// maxTrimBytes is how far below its limit a log is truncated at most. More would lengthen the freelist (freelist.go).
+// maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
+// (freelist.go).
 const maxTrimBytes = 1 << 20
 
 const (
 	shrinkCheckInterval = 5 * time.Second
-	shrinkRetryDelay    = 10 * time.Minute // after a failed rewrite
+	shrinkRetryDelay    = 10 * time.Minute // wait after a failed rewrite
 )
 
 // Compactor truncates the Raft log and shrinks its file. It is safe for concurrent use.
 type Compactor struct {
-	MaxLogBytes int64         // the limit of the log
+	MaxLogBytes int64         // size limit of the Raft log
 	MinFree     uint64        // the bytes that must stay free on the disk
 	MeasureFree func() uint64 // returns the free bytes on the disk
 	Event       event.Reporter
@@ -42,13 +43,14 @@ type Compactor struct {
 	Machine   *fsm.Machine
 	Retention *Retention
 
-	// Compacting is held while the log is truncated or its file is rewritten.
+	// CompactionLock is held while the Raft log is truncated or its file is rewritten.
 	Compacting *semaphore.Weighted
 
 	freelist freelistCost
 }
 
-// trimIfDue truncates a log that is over its limit. It truncates to below the limit, so that the next trim is not due at once.
+// trimIfDue truncates the Raft log if it exceeds its size limit. It trims a little extra, so that the next trim is not due at
+// once.
 func (c *Compactor) trimIfDue() {
 	size := c.Log.Bytes()
 	if size <= c.MaxLogBytes {
@@ -59,7 +61,7 @@ func (c *Compactor) trimIfDue() {
 		return
 	}
 
-	// Do not wait for the lock: a rewrite holds it for long, and the caller has other tasks.
+	// Do not wait for the lock, because a rewrite holds it for a long time and the caller has other tasks.
 	if !c.Compacting.TryAcquire(1) {
 		return
 	}
@@ -70,10 +72,10 @@ func (c *Compactor) trimIfDue() {
 	_ = c.trim(keep)               // after an error, the next call tries again
 }
 
-// trim deletes all but the last keep entries of the log. Usually the state has flushed the others long ago, and trim deletes
-// them without a snapshot. A snapshot would flush a memtable that is not full, and small flushes cause more compactions.
+// trim deletes all but the last keep entries of the Raft log. The deleted entries are usually already durable in the state, so
+// trim avoids a snapshot. A snapshot would flush a partly filled memtable, and small flushes cause more compactions.
 //
-// Raft needs no notice of the deletion: it sends the state to a follower whose next entry is gone.
+// Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *Compactor) trim(keep uint64) error {
 	first, last, err := c.Log.Bounds()
 	if err != nil {
@@ -91,8 +93,8 @@ func (c *Compactor) trim(keep uint64) error {
 	return c.Log.DeleteRange(first, through)
 }
 
-// Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes
-// the state before any entry is deleted. The caller holds Compacting.
+// Truncate deletes all but the last keep entries of the Raft log, and keeps at least one. It makes Raft take a snapshot, which
+// flushes the state before any entry is deleted. The caller holds CompactionLock.
 func (c *Compactor) Truncate(keep uint64) error {
 	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(keep, 1) }); err != nil {
 		return err
@@ -102,8 +104,8 @@ func (c *Compactor) Truncate(keep uint64) error {
 	return c.Life.Await(context.Background(), future)
 }
 
-// truncateThrough deletes all entries up to and including index, and no others. It flushes the state first, unless that holds them
-// durably. The caller holds Compacting.
+// truncateThrough deletes exactly the entries up to and including index. It first flushes the state if those entries are not yet
+// durable there. The caller holds CompactionLock.
 func (c *Compactor) truncateThrough(index uint64) error {
 	first, last, err := c.Log.Bounds()
 	if err != nil || last == 0 || first > index {
@@ -161,8 +163,8 @@ func (c *Compactor) Run() {
 	})
 }
 
-// Shrink rewrites the log's file if its free pages make appends dear, as after the log was far over its limit. It does nothing if
-// the copy would leave less than MinFree on the disk.
+// Shrink rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far over its
+// limit. It does nothing if the copy would leave less than MinFree on the disk.
 func (c *Compactor) Shrink() error {
 	if !c.freelist.isRewriteDue(c.Log.Writes().Count, c.Log.FreeBytes(), c.Log.Bytes()) {
 		return nil

@@ -16,19 +16,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// DiffersRequest tells a node that its state at Index differs from the majority's. It is the request of peerrpc.MethodDiffers.
+// StateMismatchRequest tells a node that its state at Index differs from the majority's. It is sent as peerrpc.MethodDiffers.
 type DiffersRequest struct {
 	Index uint64 `cbor:"1,keyasint"`
-	Hash  string `cbor:"2,keyasint"` // of the majority's state
+	Hash  string `cbor:"2,keyasint"` // the majority's state hash
 }
 
 // Comparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
-// with a wrong state would serve wrong answers unnoticed.
+// with a diverged state would serve wrong data unnoticed.
 //
-// The leader compares periodically (this file) and when an operator asks (check.go). Comparer is safe for concurrent use.
+// The leader compares periodically (this file) and on an operator's request (check.go). Comparer is safe for concurrent use.
 type Comparer struct {
-	Name     string        // of this node
-	Interval time.Duration // between two periodic comparisons
+	Name     string        // this node's name
+	Interval time.Duration // time between periodic comparisons
 	Event    event.Reporter
 
 	Life       *lifecycle.Lifetime
@@ -39,7 +39,7 @@ type Comparer struct {
 	Quarantine *Quarantine
 
 	mu      sync.Mutex
-	differs map[string]bool // by member: the result of its last comparison
+	differs map[string]bool // member name → whether its state differed in the last comparison
 }
 
 // Run compares the states once per Interval while this node leads. It returns when the node closes.
@@ -62,12 +62,12 @@ func (c *Comparer) CompareOnce(ctx context.Context) {
 
 	reference, byMajority := referenceHash(members, results, c.Name)
 	if reference == "" {
-		return // this node no longer knows its own hash at that index
+		return // this node's own hash at that index has been discarded
 	}
 
 	for _, result := range results {
 		if result.Hash == "" {
-			continue // no answer: keep the result of the last comparison
+			continue // no response, so keep the previous result
 		}
 
 		differs := result.Hash != reference
@@ -81,8 +81,8 @@ func (c *Comparer) CompareOnce(ctx context.Context) {
 	}
 }
 
-// referenceHash returns the hash that the members are compared with: the one that a majority of the voters has or, without such
-// a majority, the leader's own. results[i] belongs to members[i].
+// referenceHash returns the hash against which the members are compared: the hash shared by a majority of the voters or, if there
+// is no such majority, the leader's. results[i] belongs to members[i].
 func referenceHash(members []raft.Server, results []wire.NodeCheck, leader string) (hash string, byMajority bool) {
 	voters := 0
 	votes := make(map[string]int)
@@ -99,7 +99,7 @@ func referenceHash(members []raft.Server, results []wire.NodeCheck, leader strin
 		}
 	}
 
-	// A leader that has just been removed is not in members. The first member then stands in for it.
+	// A leader that has just been removed is not in members. Use the first member's hash in that case.
 	leaderIndex := slices.IndexFunc(members, func(s raft.Server) bool { return s.ID == raft.ServerID(leader) })
 	return results[max(leaderIndex, 0)].Hash, false
 }
@@ -126,8 +126,8 @@ func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersR
 	_ = c.Others.Call(ctx, name, peerrpc.MethodDiffers, request, &peerrpc.None{})
 }
 
-// HandleDiffers stops this node and keeps it from restarting on this state. It does so only if the request comes from its leader,
-// and its own hash really differs.
+// HandleStateMismatch stops this node and keeps it from restarting on this state. It does so only if the request comes from the
+// current leader, and this node's hash really differs from the one in the request.
 func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
 	hash, known := c.Hasher.hashAt(request.Index)
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
@@ -137,7 +137,7 @@ func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
 		c.Name, request.Index, state.IfRootDiffers+". To empty it, run dcann cluster reset --config FILE"))
 }
 
-// Differs reports whether the member's state differed in its last periodic comparison.
+// HasStateMismatch reports whether the member's state differed in its last periodic comparison.
 func (c *Comparer) Differs(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,7 +15,7 @@ func TestReferenceHash(t *testing.T) {
 
 	for _, tt := range []struct {
 		name       string
-		hashes     [4]string // in the order of members; "": no answer
+		hashes     [4]string // in the order of members; "" means no response
 		want       string
 		byMajority bool
 	}{

@@ -1,6 +1,6 @@
 package maintenance
 
-// This file declares what the package needs from the rest of the node.
+// This file declares the interfaces that the package needs from the rest of the node.
 
 import (
 	"context"
@@ -10,40 +10,41 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// Raft is what this package reads from Raft.
+// Raft is the read-only view of Raft that this package uses.
 type Raft interface {
 	LeaderName() string
 	Members() raft.Configuration
 }
 
-// SnapshotRaft has Raft take a snapshot and truncate its log. Only the Compactor has it.
+// SnapshotRaft is the part of Raft that Compactor uses to take a snapshot and truncate the Raft log.
 type SnapshotRaft interface {
 	LastIndex() uint64
 	Reconfigure(change func(*raft.ReloadableConfig)) error
 	Snapshot() raft.SnapshotFuture
 }
 
-// WatchedRaft is what the Watchdog asks Raft. VerifyLeader passes through Raft's main loop, and so shows that it runs.
+// WatchedRaft is the part of Raft that Watchdog uses. VerifyLeader goes through Raft's main loop, and so shows that the loop
+// runs.
 type WatchedRaft interface {
 	Members() raft.Configuration
 	VerifyLeader() raft.Future
 }
 
-// ScrubRecord durably stores how far scrubbing has come: the Raft index of the last erasure of personal data whose bytes were
-// removed from this node's files. startup.Data implements it.
+// ScrubRecord durably stores the erasure scrub's progress: the Raft index of the last erasure whose data has been removed from
+// this node's files. startup.Data implements it.
 type ScrubRecord interface {
 	Scrubbed() uint64
 	NoteScrubbed(index uint64) error
 }
 
-// Caller calls the other nodes. startup.Others implements it.
+// Caller sends RPCs to the other nodes. startup.Others implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
 }
 
-// Leader is this node in its role as the leader.
+// Leader provides the operations that this node has only while it is the leader.
 type Leader interface {
 	// Leading returns the current leader term, or nil if this node must not propose.
 	Leading() *lifecycle.LeaderTerm
@@ -51,11 +52,11 @@ type Leader interface {
 	AppendTick(ctx context.Context) (index uint64, err error)
 }
 
-// LeaderFinder also helps a request to find the leader, if that is another node.
+// LeaderFinder extends Leader with helpers for requests that must reach the leader, which may be another node.
 type LeaderFinder interface {
 	Leader
 	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
-	// Explain replaces an unspecific error by its cause, if this node knows one.
+	// Explain replaces a generic error with a more specific cause, if this node knows one.
 	Explain(err error) error
 }

@@ -5,21 +5,21 @@ import "sync"
 // The Raft log is stored in a Bolt file. Truncating the log frees pages in that file, and Bolt writes its whole list of free pages
 // with every append.
 const (
-	freeBytesPerListByte = 512 // a page of 4 KiB takes 8 bytes in the list
+	freeBytesPerListByte = 512 // each free 4 KiB page takes 8 bytes in the freelist
 
-	harmlessFreeBytes = 4 << 20   // ordinary trimming leaves less
-	maxFreeBytes      = 128 << 20 // a file with more is rewritten at once
+	harmlessFreeBytes = 4 << 20   // ordinary trimming frees less than this
+	maxFreeBytes      = 128 << 20 // a file with more free bytes is rewritten at once
 )
 
-// freelistCost adds up what a long freelist costs. It is safe for concurrent use.
+// freelistCost accumulates the extra bytes written because of a long freelist. It is safe for concurrent use.
 type freelistCost struct {
 	mu      sync.Mutex
-	appends uint64 // at the previous call
-	wasted  int64  // bytes of freelists that were written since the list became long
+	appends uint64 // the append count at the previous call
+	wasted  int64  // freelist bytes written since the list became long
 }
 
-// isRewriteDue reports whether the freelist has cost as many written bytes as a new file would. Bulk writes use the free pages up
-// before that, and single writes do not. appends counts all appends so far.
+// isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. Bulk writes use up the
+// free pages before that point, but single writes do not. appends is the total number of appends so far.
 func (f *freelistCost) isRewriteDue(appends uint64, freeBytes, logBytes int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

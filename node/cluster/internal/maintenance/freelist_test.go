@@ -2,21 +2,22 @@ package maintenance
 
 import "testing"
 
-// Bolt writes its list of free pages with each append. A rewrite of the file is due once these writes have cost as
-// much as the rewrite would. The steps build on each other.
+// Bolt writes its freelist with each append. A rewrite of the file is due once these writes have cost as much as the rewrite
+// would. The steps share one freelistCost, so their order matters.
 func TestLogRewriteIsDueWhenFreelistWritesExceedLogSize(t *testing.T) {
 	const logBytes = 100 << 20
 	var cost freelistCost
 
 	for _, step := range []struct {
 		name    string
-		appends uint64 // in total, since the beginning
+		appends uint64 // cumulative count
 		free    int64  // bytes in free pages; the list takes 1/512 of that
 		want    bool
 	}{
 		// Up to 4 MiB of free pages count as harmless.
 		{name: "a short list, written very often", appends: 1_000_000, free: 1 << 20, want: false},
-		// A thousand lists of 64 KiB are 62.5 MiB. Twice that exceeds the log's 100 MiB, and the count starts again.
+		// A thousand 64 KiB freelists are 62.5 MiB. Two thousand exceed the log's 100 MiB, which triggers a rewrite and resets
+		// the cost.
 		{name: "64 KiB, a thousand times", appends: 1_001_000, free: 32 << 20, want: false},
 		{name: "and a thousand times more", appends: 1_002_000, free: 32 << 20, want: true},
 		{name: "just after that", appends: 1_002_010, free: 32 << 20, want: false},

@@ -1,6 +1,6 @@
 package maintenance
 
-// This file has both sides of peerrpc.MethodHash, with which the leader collects the members' state hashes.
+// This file implements both sides of peerrpc.MethodHash, which the leader uses to collect the members' state hashes.
 
 import (
 	"context"
@@ -27,13 +27,13 @@ type HashRequest struct {
 	Full  bool   `cbor:"2,keyasint"` // also read the whole state and Raft log from disk, to find damage
 }
 
-// HashReply answers a HashRequest.
+// HashReply is the reply to a HashRequest.
 type HashReply struct {
-	Hash    string `cbor:"1,keyasint"` // in hex
-	Problem string `cbor:"2,keyasint"` // what a full check found
+	Hash    string `cbor:"1,keyasint"` // hex-encoded
+	Problem string `cbor:"2,keyasint"` // damage found by a full check, if any
 }
 
-// collectHashes asks all members in parallel. The results are in the order of members.
+// collectHashes requests all members' hashes in parallel. The results are in the order of members.
 func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, request HashRequest) []wire.NodeCheck {
 	results := make([]wire.NodeCheck, len(members))
 	var wg sync.WaitGroup
@@ -44,7 +44,7 @@ func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, req
 	return results
 }
 
-// askHash asks one member, which may be this node. An error becomes the Problem of the result.
+// fetchHash requests the hash of one member, which may be this node. Any error is returned in the result's Problem field.
 func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
 	var reply HashReply
 	var err error
@@ -60,15 +60,15 @@ func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest
 	return wire.NodeCheck{Name: name, Hash: reply.Hash, Problem: reply.Problem}
 }
 
-// Hasher answers a HashRequest for this node. It is safe for concurrent use.
+// Hasher serves this node's state hash in response to a HashRequest. It is safe for concurrent use.
 type Hasher struct {
-	Name      string // of this node
+	Name      string // this node's name
 	State     *state.Store
 	StateDir  *fsm.Dir // nil if this node cannot install snapshots
 	Compactor *Compactor
 	WaitIndex func(ctx context.Context, index uint64) error // waits until this node has applied the index
 
-	// Scanning is held while a full check reads all rows of the state.
+	// ScanLock is held while a full check reads all rows of the state.
 	Scanning *semaphore.Weighted
 }
 
@@ -109,8 +109,8 @@ func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
 	return hex.EncodeToString(sum[:]), known
 }
 
-// verifyState reads all rows of a snapshot of the state from disk, and compares them with its hash. That is expensive, and any
-// member can ask for it, so only one scan runs at a time.
+// verifyState reads all rows of a state snapshot from disk, and checks them against the state's hash. The scan is expensive and
+// any member can request it, so only one runs at a time.
 func (h *Hasher) verifyState(ctx context.Context) error {
 	if h.Scanning.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)

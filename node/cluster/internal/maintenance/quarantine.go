@@ -12,14 +12,14 @@ import (
 
 // Quarantine takes a node out of service when its state cannot be trusted. It is safe for concurrent use.
 type Quarantine struct {
-	Name      string // of this node
+	Name      string // this node's name
 	Life      *lifecycle.Lifetime
 	Raft      Raft
 	State     *state.Store
-	MarkUnfit func(reason error) error // writes the marker file
+	MarkUnfit func(reason error) error // writes the file that blocks a restart on this state
 }
 
-// Fail fails the node, and writes a marker file that keeps it from starting on this state again.
+// Fail stops the node with the given error, and writes a marker file that keeps it from starting on this state again.
 func (q *Quarantine) Fail(reason error) {
 	markErr := q.MarkUnfit(reason)
 	q.Life.Fail(errors.Join(reason, markErr))
@@ -27,8 +27,8 @@ func (q *Quarantine) Fail(reason error) {
 
 // FailIfDamaged calls Fail if the state store has found a damaged file, and reports whether it did.
 //
-// The only voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests
-// that need the damaged file, and serves all others.
+// A sole voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests that
+// need the damaged file, and serves all others.
 func (q *Quarantine) FailIfDamaged() bool {
 	damage := q.State.Damage()
 	if damage == nil || startup.SoleVoter(q.Raft.Members(), q.Name) {

@@ -5,41 +5,42 @@ import (
 	"time"
 )
 
-// Retention knows which Raft entries the receivers of snapshots still need. A receiver needs the log from its snapshot on, until it
-// has caught up. Without these entries it would need another snapshot, and so on forever.
+// Retention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a receiver
+// needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
-// Only the sender knows of a transfer, and another node may lead before it ends. So each node reports Own to its leader, whose
-// replies bring the lowest index to all (Hear). An index of 0 means that nothing is needed. It is safe for concurrent use.
+// Only the sender knows of a transfer, and leadership may change before it ends. So each node reports its LocalRetainIndex to the
+// leader, whose replies pass the lowest index to all nodes (RecordPeerIndex). An index of 0 means that no entries are needed.
+// Retention is safe for concurrent use.
 type Retention struct {
-	Absence time.Duration            // how long a receiver may make no progress after its transfer
-	Applied func() uint64            // the index that this node has applied
-	Reached func(name string) uint64 // the index that a member is known to have applied
+	Absence time.Duration            // how long a receiver may go without progress after its transfer
+	Applied func() uint64            // returns this node's applied index
+	Reached func(name string) uint64 // returns a member's last known applied index
 
 	mu          sync.Mutex
 	receivers   map[string]*receiver
-	lastApplied uint64             // at the previous call of update
-	heard       map[string]hearsay // by the name of the node
+	lastApplied uint64             // this node's applied index at the previous call of update
+	heard       map[string]hearsay // by node name
 }
 
 // receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	index      uint64    // of the snapshot; a leader that has missed a reply sends the entries from there again
-	reached    uint64    // the last entry that it has applied
+	index      uint64    // the snapshot's index; a leader that missed a reply resends entries from here
+	reached    uint64    // the receiver's applied index
 	progressAt time.Time // when reached last rose, or the transfer ended; zero during the transfer
 }
 
-// hearsay is the index that another node has last named.
+// peerIndex is the retain index that another node last reported.
 type hearsay struct {
 	index uint64
 	at    time.Time
 }
 
 const (
-	minAbsence = 30 * time.Second // the least time for a receiver to open its snapshot
-	maxHearsay = 10 * time.Second // how long another node's word counts; it outlasts an election
+	minAbsence = 30 * time.Second // minimum time that a receiver gets to open its snapshot
+	maxHearsay = 10 * time.Second // how long another node's report stays valid; longer than an election
 )
 
-// BeginTransfer records that a member is being sent the snapshot at index. The caller must call end when that is over.
+// BeginTransfer records that the snapshot at index is being sent to a member. The caller must call end when the transfer is over.
 func (r *Retention) BeginTransfer(name string, index uint64) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,7 +51,7 @@ func (r *Retention) BeginTransfer(name string, index uint64) (end func()) {
 	added := &receiver{index: index}
 	r.receivers[name] = added
 
-	// A failed transfer counts too, since only its reply may be lost.
+	// Keep the entries after a failed transfer too, because only its reply may have been lost.
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -58,7 +59,7 @@ func (r *Retention) BeginTransfer(name string, index uint64) (end func()) {
 	}
 }
 
-// update follows the receivers' progress, and forgets those that have caught up or are gone. The Routine calls it once a second.
+// update tracks the receivers' progress, and drops those that have caught up or stalled. Routine calls it once a second.
 func (r *Retention) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,7 +83,7 @@ func (r *Retention) update() {
 	r.lastApplied = r.Applied()
 }
 
-// Own returns the first entry that a receiver of this node's snapshots needs.
+// LocalRetainIndex returns the lowest Raft index that a receiver of this node's snapshots still needs, or 0 if there is none.
 func (r *Retention) Own() (index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -93,7 +94,7 @@ func (r *Retention) Own() (index uint64) {
 	return index
 }
 
-// Hear records the first entry that is needed according to another node.
+// RecordPeerIndex records the lowest Raft index that must be kept according to the node named from.
 func (r *Retention) Hear(from string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -104,7 +105,7 @@ func (r *Retention) Hear(from string, index uint64) {
 	r.heard[from] = hearsay{index, time.Now()}
 }
 
-// Needed returns the first entry that any receiver needs.
+// RetainIndex returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
 func (r *Retention) Needed() uint64 {
 	index := r.Own()
 
@@ -118,7 +119,7 @@ func (r *Retention) Needed() uint64 {
 	return index
 }
 
-// heardLately reports whether Needed includes the word of any other node.
+// hasRecentPeerIndex reports whether any other node has reported its retain index within peerIndexTTL.
 func (r *Retention) heardLately() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -131,7 +132,7 @@ func (r *Retention) heardLately() bool {
 	return false
 }
 
-// lowerNeed returns the lower of two indexes, of which 0 stands for none.
+// minNonZero returns the lower of two indexes, ignoring an index of 0.
 func lowerNeed(a, b uint64) uint64 {
 	if a == 0 || b == 0 {
 		return max(a, b)

@@ -16,11 +16,11 @@ import (
 // probeInterval is how often the state's disk is probed while entries wait for a flush.
 const probeInterval = 10 * time.Second
 
-// Routine runs the maintenance tasks that are due once a second.
+// Routine runs the once-a-second maintenance tasks, such as flushing the state and trimming the Raft log.
 type Routine struct {
-	Name          string        // of this node
-	FlushInterval time.Duration // a flush is due this long after the last one
-	FlushBytes    int64         // or once this many bytes of entries were applied since
+	Name          string        // this node's name
+	FlushInterval time.Duration // time after the last flush at which the next is due
+	FlushBytes    int64         // bytes applied since the last flush at which the next is due
 
 	Life           *lifecycle.Lifetime
 	Log            *raftlog.Log
@@ -29,12 +29,12 @@ type Routine struct {
 	Clock          *clock.Watch
 	Compactor      *Compactor
 	Quarantine     *Quarantine
-	DurableIndex   func() (uint64, error) // of the state
-	ProbeDisk      func() error           // of the state
-	ProposeDueTick func()                 // on the leader, appends an entry that only advances time, if the state has timed work that is due
+	DurableIndex   func() (uint64, error) // returns the state's durable index
+	ProbeDisk      func() error           // probes the state's disk
+	ProposeDueTick func()                 // on the leader, appends an entry that advances time, if scheduled work in the state is due
 }
 
-// Run does the tasks until the node closes or fails. A task that fails is tried again in the next round.
+// Run runs the tasks until the node closes or fails. A task that fails is retried in the next round.
 func (r *Routine) Run() {
 	ticker := time.Tick(time.Second)
 
@@ -56,23 +56,23 @@ func (r *Routine) Run() {
 		last = r.flushIfDue(last)
 		r.Compactor.Retention.update()
 		r.Compactor.trimIfDue()
-		_ = r.Clock.Save() // stores what is known about this machine's clock, for the next start
+		_ = r.Clock.Save() // persists the clock check's state for the next start
 		r.ProposeDueTick()
 	}
 }
 
-// flushMark describes the last flush of the state that the routine has seen.
+// flushRecord describes the last flush of the state that Routine has seen.
 type flushMark struct {
 	at        time.Time
-	probed    time.Time // when the disk was last tried, by that flush or by a probe
-	durable   uint64    // the state's durable index after it
+	probed    time.Time // when the disk was last written, by that flush or by a probe
+	durable   uint64    // the state's durable index after that flush
 	unflushed int64     // Machine.Unflushed at that time; Pebble's own flushes do not reset that count
 }
 
-// flushIfDue flushes the state if too much time has passed, or too much was applied, since the last flush.
+// flushIfDue flushes the state if too much time has passed, or too many bytes were applied, since the last flush.
 //
-// Under load, Pebble flushes by itself whenever a memtable is full, and that counts too. Another flush in between would write
-// a small table, which causes as much compaction as a full one.
+// Under load, Pebble flushes by itself whenever a memtable is full, and such a flush resets both limits. An extra flush in
+// between would write a small table, which causes as much compaction as a full one.
 //
 // A failed flush loses nothing. After a crash, Raft only has more entries to replay.
 func (r *Routine) flushIfDue(last flushMark) flushMark {
@@ -86,7 +86,7 @@ func (r *Routine) flushIfDue(last flushMark) flushMark {
 
 	due := unflushed-last.unflushed >= r.FlushBytes || time.Since(last.at) >= r.FlushInterval
 	if !due && time.Since(last.probed) >= probeInterval {
-		// If the disk has failed, an early flush makes the node report that.
+		// If the probe fails, flush early, so that the node reports the disk error.
 		last.probed = time.Now()
 		err := r.ProbeDisk()
 		due = err != nil
@@ -102,7 +102,7 @@ func (r *Routine) flushIfDue(last flushMark) flushMark {
 }
 
 func (r *Routine) markFlush() flushMark {
-	durable, _ := r.DurableIndex() // 0 after an error, which delays no flush
+	durable, _ := r.DurableIndex() // 0 on error, which never postpones a flush
 	now := time.Now()
 	return flushMark{at: now, probed: now, durable: durable, unflushed: r.Machine.Unflushed()}
 }

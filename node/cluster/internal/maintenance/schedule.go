@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// Schedule divides the time in which erased data must leave the files.
+// Schedule divides the erasure deadline among the stages of an erasure scrub.
 //
-// An erasure waits for the next pass over the tables (at most a third of Deadline), for the end of that pass (a sixth), and for the
-// snapshots from before that end (a third). In the Raft log it waits for a receiver of a snapshot (two thirds), and for the next
-// rewrite (a sixth). The last sixth is slack.
+// In the state's tables, an erasure waits for the next pass to start (at most a third of Deadline), for that pass to end (a
+// sixth), and for older snapshots to be released (a third). In the Raft log, it waits for snapshot receivers to catch up (two
+// thirds), and for the next rewrite (a sixth). The last sixth is slack.
 type Schedule struct {
-	Period        time.Duration // the shortest time between two passes, and the age from which Raft entries may go
-	Deadline      time.Duration // at least three periods
-	MaxPassPeriod time.Duration // the longest time between two passes; from Period to a third of Deadline
+	Period        time.Duration // minimum time between passes, and minimum age at which Raft entries are removed
+	Deadline      time.Duration // time within which erased data must be gone; at least three periods
+	MaxPassPeriod time.Duration // maximum time between passes; from Period to a third of Deadline
 }
 
-// bytesPerPeriod is the slowest pace of a pass. A state of up to this size is scrubbed in one go.
+// bytesPerPeriod is the state size that adds one Period to the time between passes. A smaller state is scrubbed in one go.
 const bytesPerPeriod = 256 << 20
 
 // tick is how often the Scrubber looks for work.
@@ -24,7 +24,7 @@ func (s Schedule) tick() time.Duration {
 	return min(max(s.Period/20, 10*time.Millisecond), 10*time.Second)
 }
 
-// passPeriod returns the time from the start of one pass to that of the next.
+// passPeriod returns the time between the starts of two consecutive passes over a state of this size.
 func (s Schedule) passPeriod(stateBytes uint64) time.Duration {
 	periods := time.Duration(stateBytes/bytesPerPeriod + 1)
 	if periods > s.MaxPassPeriod/s.Period {
@@ -33,7 +33,8 @@ func (s Schedule) passPeriod(stateBytes uint64) time.Duration {
 	return periods * s.Period
 }
 
-// stepDelay returns how long after its start a pass goes on from a share of the tables.
+// stepDelay returns when a pass may take its next step, measured from its start. progress is the fraction of the pass that is
+// done.
 func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 	if stateBytes < bytesPerPeriod {
 		return 0
@@ -41,22 +42,23 @@ func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 	return time.Duration(progress * float64(s.passPeriod(stateBytes)/2))
 }
 
-// logRetention is the age from which a scrub removes a Raft entry. The margin lets a node start that was away for nearly a period.
+// logRetention is the age at which a Raft entry may be scrubbed. The 10% margin covers a node's startup after a period offline.
 func (s Schedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
-// maxHold is how long an erasure waits for the reader of a snapshot, and for a receiver that needs the entries after it.
+// maxHold is the longest that an erasure waits for a snapshot's reader, or for a receiver that needs the entries after a
+// snapshot.
 func (s Schedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s Schedule) logRewriteInterval() time.Duration { return s.Period / 2 }
 
-// minSnapshotLifetime is the time that a snapshot gets even beyond maxHold, or a node that is late could make none.
+// minSnapshotLifetime is how long a snapshot may live even past maxHold. Otherwise an overdue node could never use a snapshot.
 func (s Schedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
 
-// maxClockDifference is how far a stored time may be in the future, because it is from another node's clock.
+// maxClockDifference is how far in the future a stored time may plausibly be, since it may come from another node's clock.
 const maxClockDifference = time.Minute
 
-// ageAt returns the age of a stored time. A time in the future is from a wrong clock. It counts as very old, so that it puts
-// nothing off.
+// ageAt returns the age of a stored time. A time more than maxClockDifference in the future comes from a wrong clock, and is
+// treated as very old so that it cannot postpone any work.
 func ageAt(now, stored time.Time) time.Duration {
 	age := now.Sub(stored)
 	if age < -maxClockDifference {

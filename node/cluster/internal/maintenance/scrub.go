@@ -1,8 +1,8 @@
 package maintenance
 
-// This file removes erased data from a node's directory. An erasure deletes a record from the state, but its bytes remain in three
-// places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. The node is clean up to the lowest
-// index of the three.
+// This file removes erased data from a node's directory. An erasure deletes a record from the state, but its bytes remain in
+// three places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. Each is clean up to some
+// Raft index, and the node is clean up to the lowest of the three.
 
 import (
 	"context"
@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Scrubber removes erased data from the files by a deadline, in bounded steps. It is safe for concurrent use.
+// Scrubber removes erased data from the node's files by a deadline, in bounded steps. It is safe for concurrent use.
 type Scrubber struct {
 	Schedule
 	MinFree     uint64           // the bytes that must stay free on the disk
@@ -39,19 +39,19 @@ type Scrubber struct {
 	Scrubs    ScrubRecord
 	Leader    Leader
 
-	// Recording is held while the progress is recorded.
+	// ProgressLock serialises calls of recordProgress.
 	Recording *semaphore.Weighted
 
-	logClean atomic.Uint64 // since this start, the log's file was rewritten without the entries up to this index
+	logClean atomic.Uint64 // highest index that was scrubbed from the Raft log's file since this process started
 
 	tablesFault, logFault lifecycle.LastError
 
 	mu         sync.Mutex
-	oldest     uint64    // the Raft index that Pending last found at the head of the queue
-	oldestSeen time.Time // when it first found it there; zero while nothing waits
+	oldest     uint64    // Raft index of the oldest queued erasure, as PendingAge last saw it
+	oldestSeen time.Time // when PendingAge first saw that erasure; zero if none is pending
 }
 
-// RunTables scrubs the tables until the node closes.
+// RunTableScrub periodically scrubs the state's tables, until the node closes.
 func (s *Scrubber) RunTables() {
 	s.repeat(&s.tablesFault, func(ctx context.Context) error {
 		if err := s.scrubDueTables(ctx); err != nil {
@@ -61,7 +61,8 @@ func (s *Scrubber) RunTables() {
 	})
 }
 
-// RunLog scrubs the Raft log and ends overdue snapshots, until the node closes. It does not wait for a slow compaction.
+// RunLogScrub periodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
+// RunTableScrub, so that a slow table compaction does not delay it.
 func (s *Scrubber) RunLog() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {
@@ -71,7 +72,7 @@ func (s *Scrubber) RunLog() {
 	})
 }
 
-// repeat runs a job at each tick, and keeps its error in fault. It logs when the job begins to fail, and when it works again.
+// repeat runs job at each tick, and stores its error in fault. It logs when the job starts failing, and when it recovers.
 func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) error) {
 	ctx := s.Life.Context()
 	s.Life.Repeat(s.tick(), func() {
@@ -94,8 +95,8 @@ func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) 
 	})
 }
 
-// ScrubNow removes everything that is erased so far, at full speed. It keeps no Raft entries for followers. It ends no snapshot: if
-// one still holds erased data, the error names it.
+// ScrubNow removes all data erased so far, at full speed and without keeping Raft entries for followers. It does not remove
+// snapshots. If a snapshot still holds erased data, ScrubNow returns an error that names it.
 func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	release, err := s.Life.AcquireState()
 	if err != nil {
@@ -106,7 +107,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	defer cancel()
 
 	if s.isClean() {
-		return s.checkSnapshots(s.recorded()) // a snapshot that is being received has another node's tables
+		return s.checkSnapshots(s.recorded()) // an incoming snapshot holds another node's tables
 	}
 	erasure, err := s.ensureEntryAfterErasure(ctx)
 	if err != nil {
@@ -125,7 +126,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	return s.checkSnapshots(erasure)
 }
 
-// checkSnapshots returns an error that names the snapshots with data that the entries up to index have erased.
+// checkSnapshots returns an error that names the snapshots that still hold data erased at or before index.
 func (s *Scrubber) checkSnapshots(index uint64) error {
 	var names []string
 	for _, snapshot := range s.StateDir.Snapshots() {
@@ -140,7 +141,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 		"wait until they are released, or stop what reads them", strings.Join(names, ", "))
 }
 
-// expireSnapshots ends the snapshots that would keep the oldest erasure past its deadline.
+// expireSnapshots removes the snapshots that would keep the oldest erasure's data on disk past its deadline.
 func (s *Scrubber) expireSnapshots() error {
 	var overdue uint64
 	if s.Pending() >= s.maxHold() {
@@ -159,7 +160,7 @@ func (s *Scrubber) expireSnapshots() error {
 	return nil
 }
 
-// recordProgress forgets the erasures that have left all files.
+// recordProgress dequeues the erasures whose data is gone from all files, and persists the index up to which that holds.
 func (s *Scrubber) recordProgress(ctx context.Context) error {
 	if s.Recording.Acquire(ctx, 1) != nil {
 		return ctx.Err()
@@ -177,10 +178,10 @@ func (s *Scrubber) recordProgress(ctx context.Context) error {
 	if err := s.State.DequeueErasures(ctx, clean); err != nil {
 		return err
 	}
-	return s.Scrubs.NoteScrubbed(clean) // last, so that an interrupted step is repeated
+	return s.Scrubs.NoteScrubbed(clean) // persisted last, so that an interrupted call is repeated
 }
 
-// recorded returns the index up to which the record says that all files are clean. A record beyond the last erasure is damaged.
+// recorded returns the persisted index up to which all files are clean. An index past the last erasure is corrupt, and yields 0.
 func (s *Scrubber) recorded() uint64 {
 	index := s.Scrubs.Scrubbed()
 	if index > s.State.ErasureIndex() {
@@ -189,12 +190,12 @@ func (s *Scrubber) recorded() uint64 {
 	return index
 }
 
-// isClean reports whether no erasure waits. The record alone does not tell: an installed snapshot brings another node's tables.
+// isClean reports whether no erasure is pending. It checks the queue too, as an installed snapshot has another node's tables.
 func (s *Scrubber) isClean() bool {
 	return s.recorded() == s.State.ErasureIndex() && !s.isQueued(math.MaxUint64)
 }
 
-// isQueued reports whether an erasure up to index is still in the state's queue, or that is unknown.
+// isQueued reports whether an erasure at or before index is still in the state's queue. It returns true if the lookup fails.
 func (s *Scrubber) isQueued(index uint64) bool {
 	oldest, _, err := s.State.OldestErasure()
 	if err != nil {
@@ -203,11 +204,11 @@ func (s *Scrubber) isQueued(index uint64) bool {
 	return oldest != 0 && oldest <= index
 }
 
-// Pending returns the age of the oldest erasure that is still in a file, or 0 if there is none. An erasure whose time is unknown or
-// in the future counts from when this process found it.
+// PendingAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
+// unknown or in the future, its age is measured from when this process first saw it.
 func (s *Scrubber) Pending() time.Duration {
 	clean := s.isClean()
-	index, at, _ := s.State.OldestErasure() // after an error, the time is unknown
+	index, at, _ := s.State.OldestErasure() // on error, at is 0, which means unknown
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -227,7 +228,7 @@ func (s *Scrubber) Pending() time.Duration {
 	return age
 }
 
-// Fault returns why the periodic scrub makes no progress, or nil. It never waits.
+// Fault returns the error that blocks the periodic erasure scrub, or nil. It does not block.
 func (s *Scrubber) Fault() error {
 	if err := s.tablesFault.Get(); err != nil {
 		return err
@@ -235,7 +236,7 @@ func (s *Scrubber) Fault() error {
 	return s.logFault.Get()
 }
 
-// checkRoom returns an error unless so many bytes can be written without going below MinFree, which would stop clients' writes.
+// checkRoom returns an error if writing this many bytes would leave less than MinFree, which would stop clients' writes.
 func (s *Scrubber) checkRoom(bytes uint64) error {
 	free := s.MeasureFree()
 	if free >= s.MinFree && free-s.MinFree >= bytes {

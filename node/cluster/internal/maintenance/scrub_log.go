@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// logCleanIndex returns the index up to which no entry is left in the log's file.
+// logCleanIndex returns the index up to which all entries have been scrubbed from the Raft log's file.
 func (s *Scrubber) logCleanIndex() uint64 { return max(s.logClean.Load(), s.recorded()) }
 
-// logScrub is what the periodic scrub of the log remembers between two ticks.
+// logScrub is the state that the periodic Raft log scrub keeps between ticks.
 type logScrub struct {
 	rewriteAt  time.Time
 	rewriteErr error
@@ -25,8 +25,8 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age from which entries may go. The first change file after a backup begins at its snapshot, and is made
-// when the backup is complete. So the duration of a recent backup does not count.
+// minAge returns the age at which Raft entries may be removed. It is extended by the duration of any recent backup, because the
+// first change file after a backup starts at the backup's snapshot, but is written only once the backup is complete.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {
@@ -45,16 +45,16 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries removes the entries that replication no longer needs, if the log's file holds erased data. Every node keeps the
-// others, since any voter may lead next.
+// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Followers keep
+// the newer entries too, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.ErasureIndex() <= s.logCleanIndex() {
 		return nil
 	}
-	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, whose leader does it
+	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, which relies on its leader to do this
 
-	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // a rewrite that fails costs as much as one that works
+	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // throttle failed rewrites too, as they cost as much
 		return last.rewriteErr
 	}
 	through, err := s.lastRemovable(minAge)
@@ -84,10 +84,10 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 
 	needed := s.Retention.Needed()
 	if s.Leader.Leading() == nil && !s.Retention.heardLately() {
-		needed = first // after a start or without a leader, a transfer may run that this node does not know of
+		needed = first // keep everything: after a start or without a leader, an unknown transfer may be running
 	}
 
-	// A follower's last entry must stay too: Raft reads its term before it sends the next one.
+	// Also keep the last entry that a follower already has, because Raft reads its term before it sends the next entry.
 	keepFrom := s.lastOlderThan(minAge, first, last)
 	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))
@@ -95,7 +95,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	return keepFrom - 1, nil
 }
 
-// lastOlderThan returns the last of the entries first..last that has at least this age, or first if none has.
+// lastOlderThan returns the index of the newest entry in first..last that is at least age old, or first if there is none.
 func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
 	if last <= first {
 		return first
@@ -105,14 +105,14 @@ func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
 	old := sort.Search(int(last-first), func(i int) bool {
 		var entry raft.Log
 		if err := s.Compactor.Log.GetLog(first+1+uint64(i), &entry); err != nil {
-			return false // it is gone or damaged, and so of no use to a follower
+			return false // a missing or damaged entry is useless to followers, so treat it as old
 		}
 		return ageAt(now, entry.AppendedAt) < age
 	})
 	return first + uint64(old)
 }
 
-// scrubLogThrough removes the entries up to index from the log's file.
+// scrubLogThrough truncates the Raft log through index, and rewrites its file so that no free page holds the removed entries.
 func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	compactor := s.Compactor
 	if compactor.Compacting.Acquire(ctx, 1) != nil {
@@ -131,9 +131,9 @@ func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// ensureEntryAfterErasure returns the Raft index of the latest erasure, once the log has an entry after it. Raft never deletes its
-// last entry. So if the erasure is the last one, a leader appends a tick, an entry without a client's command. Applying the tick
-// can carry out another erasure whose time has come, hence the loop.
+// ensureEntryAfterErasure makes sure that the Raft log has an entry after the latest erasure, and returns that erasure's index.
+// Raft never deletes its last entry, so if the erasure is last, the leader appends a tick (an entry without a client's command).
+// Applying the tick can trigger another erasure that has become due, hence the loop.
 func (s *Scrubber) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
 	for {
 		erasure := s.State.ErasureIndex()

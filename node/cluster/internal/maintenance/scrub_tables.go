@@ -1,6 +1,6 @@
 package maintenance
 
-// This file paces the passes over the state's tables. Package state does their steps, and stores their progress.
+// This file paces the scrub passes over the state's tables. Package state performs each step, and stores the progress.
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 // maxStepBytes is the disk space that one step of a pass may need before it frees any.
 const maxStepBytes = 512 << 20
 
-// scrubDueTables begins a pass if one is due, and does its steps until it is ahead of its schedule.
+// scrubDueTables begins a pass if one is due, and runs its steps until the pass is ahead of schedule.
 func (s *Scrubber) scrubDueTables(ctx context.Context) error {
 	if s.isClean() {
 		return nil
@@ -36,7 +36,7 @@ func (s *Scrubber) scrubDueTables(ctx context.Context) error {
 			return err
 		}
 
-		// Even a pass that is late, as after a jump of the clock, leaves the disk to others for a while.
+		// Pause between steps even if the pass is late, as after a clock jump, so that it does not monopolise the disk.
 		if !s.Life.Sleep(min(time.Since(began), s.tick())) {
 			return ctx.Err()
 		}
@@ -49,7 +49,7 @@ func (s *Scrubber) isStepDue(stateBytes uint64) bool {
 	return pass.Running && ageAt(s.Now(), pass.Began.Time()) >= s.stepDelay(stateBytes, pass.Progress)
 }
 
-// scrubTablesThrough does all steps that remove what the entries up to index have erased, without a pause.
+// scrubTablesThrough runs scrub steps without pausing, until the tables hold no data that was erased at or before index.
 func (s *Scrubber) scrubTablesThrough(ctx context.Context, index uint64) error {
 	if err := s.State.BeginScrub(ctx, registry.MillisOf(s.Now())); err != nil {
 		return err

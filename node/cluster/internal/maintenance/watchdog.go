@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// ProgressInterval is how often Alive checks whether a busy loop has made progress.
+// ProgressInterval is how often CheckAlive checks whether the state machine has made progress.
 const ProgressInterval = 100 * time.Millisecond
 
-// Watchdog notices when this node hangs. It is safe for concurrent use.
+// Watchdog detects a hung disk or a stuck Raft loop on this node. It is safe for concurrent use.
 type Watchdog struct {
-	Name         string        // of this node
+	Name         string        // this node's name
 	StallTimeout time.Duration // how long one write to the Raft log may take
 	ProbeDisk    func() error  // makes one synced write to the disk of the Raft log
 
@@ -28,10 +28,10 @@ type Watchdog struct {
 	Machine *fsm.Machine
 }
 
-// Run fails the node when a write to the Raft log hangs. It returns when the node closes.
+// Run stops the node with an error if a write to the Raft log hangs. It returns when the node closes.
 //
-// A leader whose disk hangs keeps sending heartbeats, so no other node would stand for election. The only voter
-// keeps running, because no other node could take over.
+// A leader whose disk hangs keeps sending heartbeats, so no other node would start an election. A sole voter keeps running,
+// because no other node could take over.
 func (w *Watchdog) Run() {
 	detector := stallDetector{timeout: w.StallTimeout}
 	w.Life.Repeat(detector.interval(), func() {
@@ -44,11 +44,11 @@ func (w *Watchdog) Run() {
 	})
 }
 
-// stallDetector tells a hanging write from a write during which the whole process was paused. Both take long, but only a
-// hanging write is seen to be slow by several checks in a row.
+// stallDetector distinguishes a hung write from a write during which the whole process was paused. Both take long, but only a
+// hung write appears slow to several consecutive checks.
 type stallDetector struct {
 	timeout  time.Duration
-	observed lifecycle.Stopwatch // for how long the checks have seen the write being slow
+	observed lifecycle.Stopwatch // how long the checks have seen the current write as slow
 }
 
 // interval is how often hangs must be called.
@@ -60,14 +60,14 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		d.observed.Reset()
 		return false
 	}
-	// A gap between two checks counts for at most one interval. So more than one interval takes at least three checks.
+	// Each gap between checks is capped at one interval, so exceeding one interval takes at least three checks.
 	observed := d.observed.Lap(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }
 
-// Alive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is idle.
-// It also returns nil if the state machine makes progress, or waits for disk space or for the sender of a snapshot, since a
-// restart would not help then. If ctx ends first, it returns the error of ctx.
+// CheckAlive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is
+// idle. It also returns nil if the state machine makes progress, or is waiting for disk space or for a snapshot's sender, because
+// a restart would not help then. If ctx ends first, it returns ctx.Err().
 func (w *Watchdog) Alive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,14 +75,14 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 	responded := make(chan struct{})
 	go func() {
 		defer close(responded)
-		_ = w.Life.Await(ctx, w.Raft.VerifyLeader()) // any answer shows that the main loop runs, even "not the leader"
+		_ = w.Life.Await(ctx, w.Raft.VerifyLeader()) // any result, even an error, shows that the loop runs
 		w.touchDisk()
 	}()
 
 	ticker := time.Tick(ProgressInterval)
 
 	initial := w.Machine.Progress()
-	pending := responded // nil after the response
+	pending := responded // set to nil once Raft and the disk have responded
 	for pending != nil || w.Machine.Applying() {
 		select {
 		case <-pending:
@@ -98,7 +98,7 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 	return nil
 }
 
-// touchDisk returns when the disk has accepted or refused a write.
+// touchDisk blocks until a probe write to the disk has succeeded or failed.
 func (w *Watchdog) touchDisk() {
 	release, err := w.Life.AcquireState()
 	if err != nil {

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// A pause of the whole process during a write is not taken for a hung disk, which would make the node exit. A write
-// hangs only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. A jump to 60 is
-// such a pause.
+// A pause of the whole process during a write must not be mistaken for a hung disk, which would make the node exit. A write is
+// hung only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. In the cases, a jump to 60
+// s is a process pause.
 func TestProcessPauseIsNotTakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		elapsed []time.Duration // seconds that the write has taken, at each look
-		hangs   bool            // at the last look; never before
+		elapsed []time.Duration // seconds that the write has taken, at each check
+		hangs   bool            // expected at the last check; earlier checks must report false
 	}{
 		"a hung disk":               {[]time.Duration{1, 3, 5, 7, 9}, true},
 		"a pause":                   {[]time.Duration{0, 60, 61}, false},
