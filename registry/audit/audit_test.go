@@ -34,8 +34,8 @@ func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
 	return file
 }
 
-// wantViolation runs Check on an evidence file. want is a part of the violation that it must prove, or empty if Check must
-// refuse the evidence.
+// wantViolation runs Check on an evidence file. want is a substring of the expected violation, or empty if Check must reject the
+// evidence.
 func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	t.Helper()
 	misbehaviour, err := Check(bytes.NewReader(file), trustFileOf(r))
@@ -58,7 +58,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
 
-	// erase deactivates Alice's passport, and erases it after the given time. The rules demand 72 hours.
+	// erase deactivates Alice's passport, and erases it after the given time. The rules require 72 hours.
 	erase := func(r R, after time.Duration) {
 		r.Deactivate()
 		r.Skew += after
@@ -164,8 +164,8 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
-	wrongEpoch := large.Sealed()
-	wrongEpoch.Seal.Epoch++
+	wrongTimeline := large.Sealed()
+	wrongTimeline.Seal.Epoch++
 
 	both := []string{small.Note, large.Note}
 	for _, e := range []Evidence{
@@ -176,7 +176,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
 		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
 		{Claim: Shrink, Seals: []proof.Sealed{large.Sealed(), small.Sealed()}},
-		{Claim: Restart, Seals: []proof.Sealed{small.Sealed(), wrongEpoch}},
+		{Claim: Restart, Seals: []proof.Sealed{small.Sealed(), wrongTimeline}},
 		{Claim: Clock, Seals: []proof.Sealed{small.Sealed()}},
 	} {
 		files = append(files, e.Line())
@@ -186,21 +186,22 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
 
-// No edit of false evidence may convict an honest registry. The fuzzer replaces cut bytes at an offset by a fragment.
+// No mutation of false evidence may prove misbehaviour by an honest registry. The fuzzer replaces a range of the file with
+// fragment.
 func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 	r, files := falseEvidence()
 	for i := range files {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
 
-	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each process has its own keys
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each process generates its own keys
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)
 		wantViolation(t, r, slices.Concat(file[:i], fragment, file[min(i+int(cut), len(file)):]), "")
 	})
 }
 
-// The erasure comes too early by the attached policy. But that policy is another registry's, so it proves nothing.
+// The erasure is too early according to the attached policy. But that policy is another registry's, so it proves nothing.
 func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()

@@ -11,42 +11,44 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file checks the leaves of a registry's log against the rules that leaves show. The caller keeps
-// what the rules know of each subject: a Replay in memory, and an auditor on disk. So both find the same violations,
-// in the same words. Start reading at Checker.Add.
+// This file checks a registry's log against those rules that can be verified from its leaves alone. The caller stores each
+// subject's state: a Replay in memory, and an auditor on disk. Both therefore report the same violations with the same messages.
+// Start reading at Checker.Add.
 
-// Subjects holds the opening and the state of each subject.
+// Subjects stores the map entry (merkle.Opening) and the SubjectState of each subject.
 type Subjects interface {
-	// Edit returns both for changing, until the next call. They are zero for a new subject.
+	// Edit returns pointers through which the caller can modify a subject's opening and state, valid until the next call. Both
+	// values are zero for a new subject.
 	Edit(merkle.Key) (*merkle.Opening, *SubjectState)
 }
 
-// Position is what the rules know of a log apart from its subjects. The zero Position is that of an empty log.
+// Position is a Checker's state, apart from the per-subject state. The zero Position describes an empty log.
 type Position struct {
 	Size     int64
 	Last     merkle.Leaf
-	Seal     merkle.Leaf // the last one
-	Policies [][32]byte  // commitments of the policy's leaves
+	Seal     merkle.Leaf // the most recent seal
+	Policies [][32]byte  // the commitment of each policy leaf, in log order
 }
 
-// Checker checks the leaves of one log in order. It is of no use after an error. A caller can try leaves on a copy, and then
+// Checker checks the leaves of one log in order. It must not be used after an error. A caller can try leaves on a copy, and then
 // continue with either the copy or the original.
 type Checker struct {
 	origin  string
 	country registry.Country
-	epoch   uint64 // of the origin; 0 if it names none
+	epoch   uint64 // timeline number in origin; 0 if origin has none
 	at      Position
 
-	offered map[[32]byte]proof.Entry // by Learn
-	policy  []proof.Entry            // the one that window is from, if any
-	learned int                      // how many policies there are up to the newest that is known
-	window  time.Duration            // of recovery; no policy may shorten it
+	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
+	policy  []proof.Entry            // the policy that set window, if any
+	learned int                      // number of policy leaves up to and including the newest learned one
+	window  time.Duration            // recovery window; no policy may shorten it
 }
 
-// ErrUnknownType says that a leaf cannot be judged. That is no misbehaviour: the registry may run a later release.
+// ErrUnknownType means that a leaf cannot be checked because its type is unknown. This is not misbehaviour: the registry may run
+// a later release.
 var ErrUnknownType = errors.New("this release has no rules for this type of log entry: upgrade the auditor")
 
-// NewChecker returns a Checker that continues at a position. It has learned no policy yet.
+// NewChecker returns a Checker that resumes at the given position. It knows no policies until Learn is called.
 func NewChecker(origin string, at Position) Checker {
 	c := Checker{origin: origin, at: at, window: registry.DefaultRecoveryWindow}
 	c.country, c.epoch = proof.SplitOrigin(origin)
@@ -59,8 +61,8 @@ func NewChecker(origin string, at Position) Checker {
 // Position returns the position after the last leaf.
 func (c *Checker) Position() Position { return c.at }
 
-// Learn tells c what policies say. They need not be trusted: a policy counts only from the leaf on that commits to it.
-// Without any, c requires the shortest recovery window that a policy may have.
+// Learn supplies the contents of the log's policies. They need not be trusted: a policy takes effect only at the leaf that
+// commits to it. Without any policy, c enforces the shortest recovery window that a policy may set.
 func (c *Checker) Learn(policies []proof.Entry) {
 	c.offered = map[[32]byte]proof.Entry{}
 	for _, e := range policies {
@@ -84,19 +86,19 @@ func (c *Checker) learn(i int) {
 	}
 }
 
-// addPolicy notes the commitment of a policy's leaf.
+// addPolicy records the commitment of a policy leaf.
 func (c *Checker) addPolicy(l merkle.Leaf) {
 	c.at.Policies = append(c.at.Policies, l.Commitment())
 	c.learn(len(c.at.Policies) - 1)
 }
 
-// Policies returns what another Checker must learn to get the same results. complete is false if c has not learned the
-// newest policy.
+// Policies returns the policies that another Checker must Learn to reach the same results as c. complete is false if c has not
+// learned the log's newest policy.
 func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 	return c.policy, c.learned == len(c.at.Policies)
 }
 
-// CheckRoot checks that the next leaf, a seal, records root, which the caller has computed from the subjects.
+// CheckRoot checks that seal, the next leaf, contains the map root that the caller has computed from the subjects.
 func (c *Checker) CheckRoot(seal merkle.Leaf, root merkle.Hash) error {
 	if sealed, _, _ := seal.Seal(); sealed != root {
 		return fmt.Errorf("leaf %d of the log %s seals a wrong map (the index of each record's latest change): "+
@@ -106,8 +108,8 @@ func (c *Checker) CheckRoot(seal merkle.Leaf, root merkle.Hash) error {
 	return nil
 }
 
-// Add checks the next leaf against all rules but that of CheckRoot, and updates its subject. Any error but ErrUnknownType
-// says which rule the log has broken.
+// Add checks the next leaf and updates its subject. It applies every rule except the one in CheckRoot. Any error other than
+// ErrUnknownType describes the rule that the log has broken.
 func (c *Checker) Add(l merkle.Leaf, subjects Subjects) (err error) {
 	switch {
 	case l.Time() < c.at.Last.Time():
@@ -128,36 +130,37 @@ func (c *Checker) Add(l merkle.Leaf, subjects Subjects) (err error) {
 	return nil
 }
 
-// Skip passes over a leaf that was checked before, and leaves its subject alone. It must not be a seal or a policy.
+// Skip advances past a leaf that was already checked, without updating its subject. The leaf must not be a seal or a policy.
 func (c *Checker) Skip(l merkle.Leaf) {
 	c.at.Size++
 	c.at.Last = l
 }
 
-// End checks that a checkpoint may end after the last leaf: that is a seal, of the epoch that the origin
-// names.
+// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal, and must have the origin's timeline
+// number if the origin contains one.
 func (c *Checker) End() error {
-	switch _, epoch, ok := c.at.Last.Seal(); {
+	switch _, timeline, ok := c.at.Last.Seal(); {
 	case !ok:
 		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal, "+
 			"the entry that must close each checkpoint",
 			c.origin, c.at.Size)
-	case c.epoch != 0 && epoch != c.epoch:
+	case c.epoch != 0 && timeline != c.epoch:
 		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of timeline %d, "+
-			"which is not this log's timeline (the number in the log's name)", c.origin, c.at.Size, epoch)
+			"which is not this log's timeline (the number in the log's name)", c.origin, c.at.Size, timeline)
 	}
 	return nil
 }
 
-// addSeal checks the epoch. Only a log whose origin names an epoch begins with the seals of earlier ones.
+// addSeal checks a seal's timeline number. A log may begin with seals of earlier timelines only if its origin contains a timeline
+// number.
 func (c *Checker) addSeal(l merkle.Leaf) error {
-	_, epoch, _ := l.Seal()
+	_, timeline, _ := l.Seal()
 	_, before, hasSeal := c.at.Seal.Seal()
-	changed := hasSeal && epoch != before
-	if changed && (epoch < before || epoch > c.epoch) {
+	changed := hasSeal && timeline != before
+	if changed && (timeline < before || timeline > c.epoch) {
 		return fmt.Errorf("a seal (map-root entry) of timeline %d follows one of timeline %d: "+
 			"the log was restarted under its old origin (log name), "+
-			"but a restarted log needs a new one", epoch, before)
+			"but a restarted log needs a new one", timeline, before)
 	}
 	c.at.Seal = l
 	return nil

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Compare returns nil if the larger of two checkpoints begins with the smaller. Their signatures must have
-// been checked. tiles returns the tiles of the larger, which need not be trusted. The error is a *MisbehaviourError, or one
-// of proof.Checkpoint.Prefix.
+// Compare returns nil if the larger of two checkpoints extends the smaller. The caller must have verified their signatures. tiles
+// returns the larger checkpoint's tiles, which need not be trusted. The error is a *MisbehaviourError, or comes from
+// proof.Checkpoint.Prefix.
 func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.Tiles) error {
 	if a.Size > b.Size {
 		a, b = b, a
@@ -27,8 +27,8 @@ func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.T
 	return ComparePrefix(a, b, p)
 }
 
-// ComparePrefix is Compare for a caller that has a consistency proof instead of tiles. Checkpoints of equal
-// size need none. An error that is no *MisbehaviourError says that p proves neither one thing nor the other.
+// ComparePrefix is like Compare, but takes a consistency proof instead of tiles. Checkpoints of equal size need no proof. An
+// error other than *MisbehaviourError means that p proves neither consistency nor a fork.
 func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 	e := Evidence{Claim: Fork, Checkpoints: []string{small.Note, large.Note}}
 	switch {
@@ -55,9 +55,9 @@ func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Misbeh
 	return &MisbehaviourError{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
 }
 
-// CompareSeals returns a *MisbehaviourError if epochs or times show that two seals are not of one log. That needs no tiles,
-// which a dishonest log may withhold. nil does not say that they are of one log: see Compare. Any other error says
-// that no log of the trust file has signed both.
+// CompareSeals returns a *MisbehaviourError if the timeline numbers, or the sizes and times, of two seals show that they cannot
+// belong to the same history. It needs no tiles, which a dishonest log may withhold. A nil result does not prove consistency: use
+// Compare for that. Any other error means that no single log in the trust file has signed both seals.
 func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	a, err := first.Open(trust)
 	if err != nil {
@@ -85,8 +85,8 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	return nil
 }
 
-// CompareClocks returns a *MisbehaviourError if witnesses have cosigned a seal, and each of them more than proof.MaxSkew
-// from its time. Any other error is one of proof.Sealed.Open.
+// CompareClocks returns a *MisbehaviourError if a seal has cosignatures, and all their timestamps differ from the seal's time by
+// more than proof.MaxSkew. Any other error comes from proof.Sealed.Open.
 func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	c, err := s.Open(trust)
 	if err != nil {

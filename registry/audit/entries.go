@@ -1,6 +1,6 @@
 package audit
 
-// This file has the rules for the leaves that are about a subject, which are all but the seals.
+// This file has the rules for leaves that change a subject, that is, for all leaves except seals.
 
 import (
 	"errors"
@@ -32,7 +32,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 	case n.class == policy:
 		c.addPolicy(l)
 		err = n.count(l)
-	case n.early && l.Seq() <= opening.Count: // cluster version 1 could lose the count of a strand
+	case n.early && l.Seq() <= opening.Count: // cluster version 1 could lose a strand's sequence number
 	default:
 		err = n.count(l)
 	}
@@ -41,7 +41,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 	return err
 }
 
-// count checks that seq rises by one.
+// advanceSeq checks that l has the subject's next sequence number, and increments that number.
 func (n *SubjectState) count(l merkle.Leaf) error {
 	n.next++
 	return checkSeq(l, uint64(n.next-1))
@@ -54,7 +54,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 	return nil
 }
 
-// judgeRecord checks the rules for records, as far as leaves show them.
+// checkRecordLeaf checks a record's leaf against those rules that can be verified from leaves alone.
 func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
 	status := o.Status.Record()
@@ -76,7 +76,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && orgStatus == merkle.OrgRevoked:
 		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
-		return checkSeq(l, o.Count-uint64(n.next)) // an organisation's statuses are counted apart from operations
+		return checkSeq(l, o.Count-uint64(n.next)) // an organisation's statuses are numbered separately from operations
 	case t == merkle.TypeErase && orgStatus != 0:
 		return errors.New("the log entry erases an organisation, but only passports can be erased")
 	case t == merkle.TypeErase && status != merkle.Deactivated:
@@ -93,8 +93,8 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	return n.count(l)
 }
 
-// judgeMove checks the rules for moves, as far as leaves show them. Both a closing and an arrival have the seq of their
-// transfer.
+// checkMoveLeaf checks the rules for moving a passport between countries, as far as they can be verified from leaves. A moved
+// leaf and an arrived leaf both repeat the sequence number of their transfer operation.
 func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived
 	away := o.Count == 0 || o.Status == merkle.Moved

@@ -28,16 +28,16 @@ const (
 	Rule    Claim = "rule"
 )
 
-// Evidence is what a log has signed and must not have. It proves nothing before Check accepts it.
+// Evidence is data that a log has signed in violation of the rules. It proves nothing until Check accepts it.
 type Evidence struct {
 	Claim       Claim          `json:"claim"`
 	Checkpoints []string       `json:"checkpoints,omitempty"` // the smaller first
 	Seals       []proof.Sealed `json:"seals,omitempty"`
-	Prefix      proof.Prefix   `json:"prefix,omitzero"` // of the last checkpoint
+	Prefix      proof.Prefix   `json:"prefix,omitzero"` // a prefix of the last checkpoint's log
 	Policies    []proof.Entry  `json:"policies,omitempty"`
 }
 
-// MisbehaviourError is an error that comes with evidence. Its kind is Unverifiable.
+// MisbehaviourError reports a log's misbehaviour, with the evidence for it. Its kind is Unverifiable.
 type MisbehaviourError struct {
 	Origin   string
 	Detail   string
@@ -49,24 +49,24 @@ func (e *MisbehaviourError) Error() string { return e.Detail }
 // Unwrap returns the kind, for errors.Is.
 func (e *MisbehaviourError) Unwrap() error { return registry.Unverifiable }
 
-// MaxEvidence is the maximum size of the line of JSON, in bytes.
+// MaxEvidence is the maximum size of an evidence file's JSON line, in bytes.
 const MaxEvidence = 2 * proof.MaxBundle
 
-// Line returns the first line of the file of evidence, with its line end.
+// Line returns the first line of the evidence file, including the newline.
 func (e Evidence) Line() []byte {
 	text, err := json.Marshal(e)
 	if err != nil {
-		panic(err) // only for a text that is not UTF-8, which no signed note is
+		panic(err) // fails only on invalid UTF-8, and signed notes are valid UTF-8
 	}
 	return append(text, '\n')
 }
 
-// Check reads a file of evidence, and returns the misbehaviour that it proves. It asks nobody. If the file proves
-// nothing against a log of the trust file, the error says why; its kind is Unverifiable.
+// Check verifies an evidence file offline, and returns the misbehaviour that it proves. If the file proves nothing against a log
+// in the trust file, the error says why; its kind is Unverifiable.
 func Check(file io.Reader, trust *proof.Trust) (*MisbehaviourError, error) {
 	limited := &io.LimitedReader{R: file, N: MaxEvidence}
 	in := bufio.NewReader(limited)
-	line, _ := in.ReadBytes('\n') // a line that was cut is no JSON
+	line, _ := in.ReadBytes('\n') // a truncated line fails to parse below
 	limited.N = math.MaxInt64
 	var e Evidence
 	err := jws.DecodeJSON(bytes.TrimSpace(line), &e)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// An auditor sees only the leaves of a log. From their types, numbers and times alone, it must detect an invalid move
-// of a passport between countries.
+// An auditor sees only a log's leaves. It must detect an invalid move of a passport between countries from their types, sequence
+// numbers and times alone.
 func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 	t.Parallel()
 	const valid = "<nil>" // how a nil error is printed

@@ -9,26 +9,26 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Replay judges the leaves of one log, from the first on, by the rules that leaves show. It takes
-// 140 bytes of memory for each subject. It is not safe for concurrent use, and of no use after an error.
+// Replay checks all leaves of one log, starting at the first, against those rules that can be verified from leaves alone. It uses
+// 140 bytes of memory per subject. It is not safe for concurrent use, and must not be used after an error.
 type Replay struct {
 	rules    Checker
 	subjects merkle.WholeMap[SubjectState]
 }
 
-// NewReplay returns the Replay of an empty log. origin is <host>/<country> or <host>/<country>/<epoch>.
+// NewReplay returns a Replay at the start of a log. origin is <host>/<country> or <host>/<country>/<timeline number>.
 func NewReplay(origin string) *Replay {
 	return &Replay{rules: NewChecker(origin, Position{})}
 }
 
-// Subjects returns how many subjects the map has.
+// Subjects returns the number of subjects in the map.
 func (r *Replay) Subjects() int { return r.subjects.Len() }
 
-// Learn tells r what policies say. They need not be trusted: a policy counts only from the leaf on that
-// commits to it. Without any, r demands the shortest recovery window that a policy may have.
+// Learn supplies the contents of the log's policies. They need not be trusted: a policy takes effect only at the leaf that
+// commits to it. Without any policy, r enforces the shortest recovery window that a policy may set.
 func (r *Replay) Learn(policies []proof.Entry) { r.rules.Learn(policies) }
 
-// Add judges the next leaves. Any error but ErrUnknownType says which rule the log has broken.
+// Add checks the next leaves. Any error other than ErrUnknownType describes the rule that the log has broken.
 func (r *Replay) Add(leaves ...merkle.Leaf) error {
 	for some := range slices.Chunk(leaves, merkle.PrefetchLeaves) {
 		r.subjects.Prefetch(some)
@@ -50,11 +50,11 @@ func (r *Replay) add(l merkle.Leaf) error {
 	return r.rules.Add(l, &r.subjects)
 }
 
-// End checks that a checkpoint may end after the last leaf: that is a seal, of the epoch that the origin
-// names.
+// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal, and must have the origin's timeline
+// number if the origin contains one.
 func (r *Replay) End() error { return r.rules.End() }
 
-// ReadLeaves reads n leaves of 82 bytes, and calls each with some thousands of them at a time.
+// ReadLeaves reads n leaves of 82 bytes, and passes them to the callback in batches of a few thousand.
 func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
 	run := min(max(n, 0), 4096)
 	raw := make([]byte, run*merkle.LeafSize)

@@ -6,13 +6,14 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// SubjectState is what the rules need to know of a subject beside its opening. No Merkle hash covers it.
+// SubjectState is the state that the rules need for a subject, in addition to its map entry (merkle.Opening). No Merkle hash
+// covers it.
 type SubjectState struct {
 	changed int64  // registry time of a record's last operation
-	next    uint32 // seq of its next operation, or of the next leaf of any other subject
+	next    uint32 // expected seq of a record's next operation, or of another subject's next leaf
 	class   class
-	early   bool // it is older than the log's first policy
-	leaving bool // its last leaf is a transfer
+	early   bool // the subject predates the log's first policy
+	leaving bool // the subject's last leaf is a transfer
 }
 
 // SubjectStateSize is the length of an encoded SubjectState: changed 8 ‖ next 4 ‖ class 1 ‖ flags 1.
@@ -49,11 +50,11 @@ func DecodeSubjectState(b [SubjectStateSize]byte) SubjectState {
 	}
 }
 
-// class is the sort of subject that a type of leaf is about.
+// class is the kind of subject that a leaf type applies to.
 type class uint8
 
 const (
-	unknown class = iota // no registry of this release writes it
+	unknown class = iota // a leaf type that this release never writes
 	record
 	strand
 	policy

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxEndpoints is how many nodes of another country are tried.
+// maxEndpoints is the maximum number of another country's nodes that are tried.
 const maxEndpoints = 16
 
-// Follow returns a client for the country that an error of kind Misdirected names. It returns nil for any
-// other error, without Options.Abroad, and if the error has no usable endpoints.
+// Follow returns a client for the country that a Misdirected error refers to. It returns nil for any other error, if
+// Options.Abroad is not set, or if the error has no usable endpoints.
 func (c *Client) Follow(err error) *Client {
 	e, ok := errors.AsType[*registry.Error](err)
 	if !ok || e.Kind != registry.Misdirected {
@@ -34,8 +34,8 @@ func (c *Client) Follow(err error) *Client {
 	return next
 }
 
-// Home returns a client for the registry in which a record lives: c, or one that Follow has led to. The
-// error's kind is Misdirected if that is none, as for a passport between two countries.
+// Home returns a client for the registry that currently holds a record: c itself, or a client found through Follow. The error's
+// kind is Misdirected if no such registry is found, for example while a passport is moving between two countries.
 func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 	_, err := c.History(ctx, id, nil, 1)
 	if next := c.Follow(err); next != nil {
@@ -47,7 +47,8 @@ func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 	return c, err
 }
 
-// followed returns a line of a batch. If that refers to another country, it returns that country's answer.
+// followReferral returns a line of a batch response unchanged, unless the line refers to another country. In that case it returns
+// that country's response.
 func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
 	var next *Client
 	switch {
@@ -68,9 +69,9 @@ func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveL
 	return wire.ResolveLine{ID: l.ID, Status: http.StatusOK, Record: &record}
 }
 
-// SubmitWith sends a statement with the bundle of another country that it rests on. path is
-// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. The
-// errors are those of Submit.
+// SubmitWith submits a statement together with the bundle from another country that is needed to verify it. path is
+// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. It returns the same
+// errors as Submit.
 func (c *Client) SubmitWith(ctx context.Context, path, statement string, pages []byte) (Result, error) {
 	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, pages)))
 }

@@ -12,33 +12,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file sends a provider's statements about strands to registries of other countries.
+// This file sends a provider's acceptances and withdrawals to the registries of other countries.
 //
-// Such a registry needs the provider's bundle, which has its whole history. The registry's leader remembers a bundle for some
-// minutes. So an AcceptanceSender tries each statement alone, and attaches the bundle only after a 404.
+// Such a registry needs the provider's bundle, which contains the provider's whole history. The registry's leader caches a bundle
+// for some minutes. So an AcceptanceSender first sends each statement alone, and attaches the bundle only after a 404.
 
-// bundleLife is for how long statements share a fetched bundle. A registry takes one of up to proof.MaxAge.
+// bundleLife is how long a fetched bundle is reused. A registry accepts a bundle that is up to proof.MaxAge old.
 const bundleLife = 30 * time.Second
 
 // FetchProviderBundle returns the pages of the provider's bundle. It returns no pages if the registry needs none, as in the
 // provider's own country.
 type FetchProviderBundle func(context.Context) (pages []byte, err error)
 
-// AcceptanceSender sends statements. The zero value is ready, and safe for concurrent use.
+// AcceptanceSender sends a provider's acceptances and withdrawals, and attaches the provider's bundle when a registry needs it.
+// The zero value is ready to use, and safe for concurrent use.
 type AcceptanceSender struct {
-	routes sync.Map // *route, by provider and registry
+	routes sync.Map // *acceptanceRoute, keyed by provider and registry
 }
 
-// acceptanceRoute is the state of one provider at one registry.
+// acceptanceRoute caches one provider's bundle, and serialises its uploads to one registry.
 type acceptanceRoute struct {
-	uploads atomic.Int64 // how often the bundle was sent while lock was held
+	uploads atomic.Int64 // number of bundle uploads made while holding lock
 
-	lock    chan struct{} // has a value while a statement fetches or uploads the bundle for all
+	lock    chan struct{} // held while one Submit call fetches or uploads the bundle on behalf of all
 	pages   []byte
 	fetched time.Time
 }
 
-// Submit sends a statement of provider to the registry c. The errors are those of Client.Submit, and of fetch.
+// Submit sends a provider's statement to the registry c. The error comes from Client.Submit or from fetch.
 func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider registry.ID, statement []byte,
 	fetch FetchProviderBundle) (Result, error) {
 	stored, _ := s.routes.LoadOrStore(string(provider)+" "+c.Base(), &acceptanceRoute{lock: make(chan struct{}, 1)})
@@ -66,7 +67,7 @@ func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider regis
 		return result, refusal
 	}
 
-	// Of the statements that were refused together, the first uploads the bundle while the others wait.
+	// If several statements were rejected at the same time, the first uploads the bundle while the others wait.
 	if r.uploads.Load() == uploads {
 		defer r.uploads.Add(1)
 		return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)
@@ -74,7 +75,7 @@ func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider regis
 	unlock()
 
 	result, err = c.Submit(ctx, statement)
-	if errors.Is(err, registry.NotFound) { // a new leader remembers no bundle
+	if errors.Is(err, registry.NotFound) { // a new leader has no cached bundle
 		return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)
 	}
 	return result, err

@@ -17,14 +17,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// distantRegistry takes a statement that has a bundle. If it remembers bundles, it then takes all others too.
+// distantRegistry is a fake foreign registry that accepts a statement with an attached bundle. If remembers is set, it caches the
+// bundle, and then also accepts statements without one.
 type distantRegistry struct {
 	remembers bool
 	bundles   atomic.Int64
 }
 
 func (d *distantRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	time.Sleep(300 * time.Millisecond) // virtual
+	time.Sleep(300 * time.Millisecond) // virtual time
 	if r.Header.Get("Content-Type") == wire.TypeJSON {
 		d.bundles.Add(1)
 	} else if !d.remembers || d.bundles.Load() == 0 {

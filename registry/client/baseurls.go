@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// baseURLs are the URLs of one registry's nodes. good is the number of the node that the next call asks first.
+// baseURLs holds the URLs of one registry's nodes. preferred is the index of the node that the next call tries first.
 type baseURLs struct {
 	urls []string // without trailing slash
 	good atomic.Uint32
 }
 
-// parseBases reads one URL, or several separated by commas. The error's kind is Invalid.
+// parseBases parses one URL, or several separated by commas. The error's kind is Invalid.
 func parseBases(list string) ([]string, error) {
 	var urls []string
 	for base := range strings.SplitSeq(list, ",") {
@@ -45,16 +45,16 @@ func isBaseURL(u *url.URL) bool {
 
 func (b *baseURLs) current() string { return b.urls[b.good.Load()] }
 
-// turns records which nodes one call has tried.
+// failover tracks one call's attempts across the registry's nodes.
 type turns struct {
 	*baseURLs
-	last   int  // the node whose answer was taken last
-	served bool // the last ask has ended without an error
-	broken int  // answers in a row that have failed after that
+	last   int  // index of the node whose response was used last
+	served bool // the last request succeeded
+	broken int  // consecutive responses that began well and failed later, as a stream can
 }
 
-// ask makes a request at one node after the other, as stall.Hedge does, until one gives the registry's answer.
-// That may be a refusal.
+// request sends r to the nodes in turn, using stall.Hedge, until one returns a definitive response from the registry. That
+// response may be an error.
 func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.good.Load())
 	answers := make([]answer, len(t.urls))
@@ -82,13 +82,14 @@ func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call)
 	return answers[winner], errs[winner]
 }
 
-// ofOneNode reports whether another node may do better.
+// isNodeFailure reports whether err may be specific to one node, so that another node may succeed.
 func ofOneNode(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
 }
 
-// next moves on if the answer that ask has taken has failed later, as a stream can. It returns true unless that has
-// happened once for each node. If several calls leave a node at the same time, they all go to the next one.
+// next switches to the next node if the response that request returned has failed later, as a stream can. It reports whether to
+// retry at once, which is true until every node has failed in this way. Concurrent calls that leave the same node all switch to
+// the same next node.
 func (t *turns) next(err error) (again bool) {
 	if !t.served || !ofOneNode(err) {
 		return false
@@ -98,9 +99,9 @@ func (t *turns) next(err error) (again bool) {
 	return t.broken%len(t.urls) != 0
 }
 
-// reason makes one error of those of all nodes, which are nil for a node that was not asked. A node's own word comes
-// first: that there is no leader matters more than that another node is down. A failure that may pass comes next,
-// so that the call is repeated.
+// combineErrors merges the errors of all nodes into one. errs is nil for a node that was not tried. An error response from a node
+// ranks first, because "no leader" matters more than that another node is down. A node that did not respond ranks next, because
+// that error is retryable.
 func reason(errs []error) error {
 	var told, unheard, foreign, last error
 	for _, err := range errs {

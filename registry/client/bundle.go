@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Bundle fetches all pages of the proof of a record, or of its absence, and joins them. With sealed, the node
-// first waits until all that it shows is published, this client's writes included. text has the pages, one a
-// line, for proof.ParsePages. Nothing is proved before proof.Verify accepts the bundle.
+// Bundle fetches all pages of a record's inclusion or absence proof, and joins them. If sealed is true, the node first waits
+// until everything in the proof is published, including this client's writes. text holds the pages, one per line, for
+// proof.ParsePages. The bundle proves nothing until proof.Verify accepts it.
 //
-// The error's kind is Misdirected, NotFound for an unknown version, or one that every read can have.
+// The error's kind is Misdirected, NotFound for an unknown version, or one of those common to all reads (see Record).
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
 	long := c.options.Long
 	for range proof.MaxPages {
@@ -73,16 +73,16 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the bundle of
-// the policy, without its first policyFrom entries. head.WithPart makes the bundle of ids[i] from parts[i]. There may
-// be fewer parts than ids. Nothing is checked: if a part is missing, or is not that of its record, call Bundle.
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the policy's bundle,
+// without its first policyFrom entries. head.WithPart builds the bundle of ids[i] from parts[i]. There may be fewer parts than
+// ids. Nothing is verified: if a part is missing, or belongs to another record, call Bundle.
 //
-// The errors are those that every read can have.
+// The errors are those common to all reads (see Record).
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
 	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom), ids)
 }
 
-// SealedBundles is Bundles, but the node first waits until all that it shows is published.
+// SealedBundles is like Bundles, but the node first waits until everything in the proofs is published.
 func (c *Client) SealedBundles(ctx context.Context, ids []registry.ID,
 	policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
 	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d&%s=true", wire.PathBundles, wire.ParamPolicyFrom, policyFrom, wire.ParamSealed), ids)
@@ -116,8 +116,7 @@ func (c *Client) bundles(ctx context.Context, path string, ids []registry.ID) (h
 	return head, parts, nil
 }
 
-// disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log
-// them.
+// disclosing puts disclosures into the body of a bundle request. If they were in the URL, proxies would log them.
 func (r call) disclosing(all []registry.Disclosure) call {
 	var body wire.Disclosures
 	for _, d := range all {
@@ -126,13 +125,13 @@ func (r call) disclosing(all []registry.Disclosure) call {
 	if len(all) > 0 {
 		r.method = http.MethodPost
 		r.typ = wire.TypeJSON
-		r.body, _ = wire.Encode(body) // they are base64url
+		r.body, _ = wire.Encode(body) // cannot fail: disclosures are base64url
 	}
 	return r
 }
 
-// showsVersion reports whether a page names the version that was asked for. Only the last page names one, and
-// a record that is absent or erased has none.
+// showsVersion reports whether a page matches the requested version. Only the last page states a version, and an absent or erased
+// record has none.
 func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 	if page.Version == version {
 		return true
@@ -140,8 +139,9 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 	return page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
 }
 
-// SubjectBundle fetches the proof of what the map says of any subject. That of the policy has its history.
-// With sealed, the node first waits until all its entries are published, whatever they are about. The errors are as for Bundle.
+// SubjectBundle fetches the proof of any subject's entry in the map. For the policy's subject, the bundle includes the policy's
+// history. If sealed is true, the node first waits until all its log entries are published, not only this subject's. It returns
+// the same errors as Bundle.
 func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed bool) (*proof.Bundle, error) {
 	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, sealed)
 	a, err := c.fetch(ctx, c.read(path).expecting(formBundle, proof.MaxBundle))
@@ -151,12 +151,12 @@ func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed b
 	return proof.ParseBundle(a.body)
 }
 
-// ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
+// ErrNoLog means that a registry has published no checkpoint. Its kind is Unavailable.
 var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publishes no log, or not yet, "+
 	"so it cannot prove its answers")
 
-// CheckpointKey returns the note verifier key of the log, as the registry itself states it. The error is
-// ErrNoLog, or one that every read can have.
+// CheckpointKey returns the log's note verifier key, as reported by the registry itself. The error is ErrNoLog, or one of those
+// common to all reads (see Record).
 func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
 	about, err := c.described(ctx, func() (about wire.Registry, err error) {
 		err = c.retry(ctx, func(nodes *turns) error {

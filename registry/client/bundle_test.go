@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// clientServing returns a client of a server that answers each path with what body returns.
+// clientServing returns a client for a test server that responds to each request with body(path).
 func clientServing(t *testing.T, body func(path string) []byte) *Client {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", r.Header.Get("Accept"))
@@ -27,48 +27,48 @@ func clientServing(t *testing.T, body func(path string) []byte) *Client {
 	return c
 }
 
-// logOf returns the checkpoint and the tiles of a log of seals. With the same epoch, a shorter log is a prefix of a
-// longer one. With another epoch, it is a fork.
-func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
+// logOf returns the checkpoint and the tiles of a log that consists only of seals. Logs with the same timeline number are
+// prefixes of one another. Logs with different timeline numbers are forks.
+func logOf(size int64, timeline uint64) (proof.Checkpoint, map[string][]byte) {
 	leaves := make([]merkle.Leaf, size)
 	for i := range leaves {
-		leaves[i], _ = merkle.NewSeal(merkle.Hash{}, epoch, int64(i))
+		leaves[i], _ = merkle.NewSeal(merkle.Hash{}, timeline, int64(i))
 	}
 
-	log, pieces := merkle.Log{}.Append(leaves...)
+	log, parts := merkle.Log{}.Append(leaves...)
 	tiles := make(map[string][]byte)
-	for _, p := range pieces {
+	for _, p := range parts {
 		tiles["/"+merkle.Tile{Level: p.Level, Index: p.Index, Width: len(p.Hashes) / 32}.Path()] = p.Hashes
 	}
 	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
 }
 
 // CheckConsistency accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. Here that log
-// has 700 leaves of epoch 1, so epoch 2 is a fork.
+// has 700 leaves of timeline 1, so timeline 2 is a fork.
 func TestCheckConsistency(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
 	cases := []struct {
-		size    int64
-		epoch   uint64
-		altered string // the tile in which the server flips a bit
-		want    string // a part of the error, or empty for success
+		size     int64
+		timeline uint64
+		altered  string // the tile in which the server flips a bit
+		want     string // a part of the error, or empty for success
 	}{
-		{size: 1, epoch: 1},
-		{size: 256, epoch: 1},
-		{size: 300, epoch: 1},
-		{size: 700, epoch: 1},
-		{size: 701, epoch: 1, want: "has shrunk from 701 to 700"},
-		{size: 700, epoch: 2, want: "two checkpoints of size 700"},
-		{size: 300, epoch: 2, want: "has forked: its first 300 entries"},
+		{size: 1, timeline: 1},
+		{size: 256, timeline: 1},
+		{size: 300, timeline: 1},
+		{size: 700, timeline: 1},
+		{size: 701, timeline: 1, want: "has shrunk from 701 to 700"},
+		{size: 700, timeline: 2, want: "two checkpoints of size 700"},
+		{size: 300, timeline: 2, want: "has forked: its first 300 entries"},
 		// A tile has 256 hashes. So level 0 has two full tiles and a partial one of 188, and level 1 has two hashes.
-		{size: 300, epoch: 1, altered: "/tile/0/001", want: "tiles of the log"},
-		{size: 300, epoch: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
-		{size: 300, epoch: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},
+		{size: 300, timeline: 1, altered: "/tile/0/001", want: "tiles of the log"},
+		{size: 300, timeline: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
+		{size: 300, timeline: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},
 	}
 
 	for _, tc := range cases {
-		older, _ := logOf(tc.size, tc.epoch)
+		older, _ := logOf(tc.size, tc.timeline)
 		c := clientServing(t, func(path string) []byte {
 			tile := slices.Clone(tiles[path])
 			if path == tc.altered {
@@ -88,7 +88,7 @@ func TestCheckConsistency(t *testing.T) {
 	}
 }
 
-// The client asks for the latest proof of id, and the server answers every request with the same bad page.
+// The client requests the latest proof of id, and the server responds to every request with the same bad page.
 func TestBundleRefusesBadPages(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("xa", registry.OpIDOf([32]byte{1}))
@@ -100,8 +100,8 @@ func TestBundleRefusesBadPages(t *testing.T) {
 	}{
 		{proof.Bundle{}, "something else"},                                                     // no record
 		{proof.Bundle{Record: &proof.History{ID: other}}, "something else"},                    // another record
-		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"}, // a version that was not asked for
-		// This page announces more, and then comes again.
+		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"}, // a version that was not requested
+		// This page claims that more pages follow, but the server sends the same page again.
 		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
 	}

@@ -15,35 +15,35 @@ import (
 
 // Options are the settings of a Client. The zero value of each field means its default.
 type Options struct {
-	// Transport makes the requests. Default: what NewTransport returns. If no public authority has signed the
-	// registry's certificate, set RootCAs in its TLSClientConfig. Only the default moves on to another
-	// address of a DNS name after a 503: with a transport of your own, list the nodes.
+	// Transport makes the requests. Default: the result of NewTransport. If the registry's certificate is not from a public CA,
+	// set RootCAs in the transport's TLSClientConfig. Only the default transport fails over to a DNS name's other addresses after
+	// a 503, so with your own transport, list the nodes in the base URL.
 	Transport http.RoundTripper
 
-	// Abroad makes the requests to other countries that a registry refers to. With it, Record, Resolve and
-	// ResolveDID follow status 421 and passports that have moved. A node chooses these addresses, so take a
-	// guarded transport, such as that of package federation/fetch. Default: nothing is followed.
+	// Abroad makes the requests to other countries that a registry refers to. If it is set, Record, Resolve and ResolveDID follow
+	// 421 responses and passports that have moved. The node chooses these URLs, so use a transport that restricts destinations,
+	// such as that of package federation/fetch. Default: referrals are not followed.
 	Abroad http.RoundTripper
 
-	// Timeout is how long one request may take until its answer is read. For a stream it is how long the
-	// stream may be silent; a live one may be silent for at least two heartbeats. Default 30 s.
+	// Timeout limits one request, including reading its response. For a stream it is an idle timeout, which is at least two
+	// heartbeat intervals if the stream is live. Default 30 s.
 	Timeout time.Duration
 
-	// Retry is how long a call is repeated if the registry is unavailable or a quota is used up. The pauses
-	// between tries grow, and are at least as long as Retry-After says. Repeating is safe: operations and
-	// statements are idempotent. Default 0: no node is asked twice, except while another one is silent. If all
-	// fail, the error is that of the last node that answered.
+	// Retry is how long a call is retried while the registry is unavailable or a quota is exhausted. The backoff grows, and
+	// respects Retry-After. Retrying is safe: operations and statements are idempotent. Default 0: each node is tried only once,
+	// except while another node is stalled. If all nodes fail, the call returns the error of the last node that responded.
 	Retry time.Duration
 
-	// Consistency is the consistency of reads. Default: the registry's default, bounded.
+	// Consistency is the read consistency level. Default: the registry's default, bounded.
 	Consistency wire.Consistency
 
-	// Long is called when the pages of a bundle have grown beyond proof.MaxBundle, and done when all are
-	// fetched. With it, a caller bounds the memory of many fetches. Its error ends the fetch. It may be nil.
+	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. The done function that it returns is
+	// called when the fetch ends. A caller can use it to bound the memory of concurrent fetches. An error from Long aborts the
+	// fetch.
 	Long func(context.Context) (done func(), err error)
 
-	// DescriptionAge is how long the registry's description of itself is used again, by Registry and by the calls that need it.
-	// Callers must then not modify it. Default 0: each call fetches it.
+	// DescriptionAge is how long the client caches the registry's description, for Registry and for other calls that need it.
+	// Callers must not modify a cached description. Default 0: each call fetches it.
 	DescriptionAge time.Duration
 
 	// UserAgent is sent with every request. Default "dcann".
@@ -53,8 +53,8 @@ type Options struct {
 // DefaultTimeout is the default of Options.Timeout.
 const DefaultTimeout = 30 * time.Second
 
-// Limits on how much of an answer is read, in bytes. Except for a problem, a longer answer is an error of
-// kind Unverifiable.
+// Response size limits, in bytes. A longer response is an error of kind Unverifiable, except that a problem document is
+// truncated.
 const (
 	maxAnswer  = 1 << 20  // one record, one result
 	maxPage    = 40 << 20 // a page of history or organisations, wire.MaxPage operations at most
@@ -68,24 +68,24 @@ type Client struct {
 	http     *http.Client
 	options  Options
 	clock    skew.Clock
-	hops     int // how many registries have referred to the next one
+	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	outages     *listretry.Windows // of the countries behind a resolver: see Resolve
+	outages     *listretry.Windows // retry windows for the countries that a resolver cannot reach: see Resolve
 
-	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
+	// index is the highest Dcann-Index of this client's own writes, or nil if there are none. Reads send it as min_index.
 	index atomic.Pointer[wire.Cursor]
 }
 
-// New makes a client of the registry at baseURL, an http or https URL with a host and perhaps a path. It
-// opens no connection. The error's kind is Invalid.
+// New returns a client for the registry at baseURL, an http or https URL with a host and an optional path. It opens no
+// connection. The error's kind is Invalid.
 //
-// baseURL may name several nodes of one registry, separated by commas. If a node cannot be reached, or says
-// that it cannot answer now, the client asks the next node at once. If a node is silent for 2 s, the client asks
-// the next one too, and takes the first answer. Later calls begin with the node that answered.
+// baseURL may list several nodes of one registry, separated by commas. If a node is unreachable, or responds that it is
+// unavailable, the client tries the next node at once. If a node stalls for 2 s, the client also sends the request to the next
+// node, and uses the first response. Later calls start with the node that responded.
 //
-// Reads see what this client wrote, whichever node answers. If the registry was restored from a backup
-// without these writes, the next read fails with an error of kind Conflict, once.
+// Reads see this client's writes, whichever node responds. If the registry was restored from a backup without these writes, the
+// next read fails once, with an error of kind Conflict.
 func New(baseURL string, o Options) (*Client, error) {
 	urls, err := parseBases(baseURL)
 	if err != nil {
@@ -105,15 +105,14 @@ func New(baseURL string, o Options) (*Client, error) {
 		description: description{lock: make(chan struct{}, 1)},
 		http: &http.Client{
 			Transport: o.Transport,
-			// A registry redirects none of these requests. What is signed for one host must not go to
-			// another.
+			// A registry never redirects these requests, and a request that is signed for one host must not go to another.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}, nil
 }
 
-// NewTransport returns a transport with the proxy and the TLS settings of http.DefaultTransport. It keeps up to 128
-// idle connections to a registry, and drops a connection that has gone silent.
+// NewTransport returns a transport with the proxy and TLS settings of http.DefaultTransport. It keeps up to 128 idle connections
+// to a registry, and drops a connection that has stalled.
 func NewTransport() *http.Transport {
 	t := outbound.New(nil)
 	if standard, ok := http.DefaultTransport.(*http.Transport); ok {
@@ -124,12 +123,11 @@ func NewTransport() *http.Transport {
 	return t
 }
 
-// Base is the URL to which paths are appended. With several nodes, it is the URL of the node that the next
-// call asks first.
+// Base returns the registry's base URL. With several nodes, it is the URL of the node that the next call tries first.
 func (c *Client) Base() string { return c.baseURLs.current() }
 
-// Now returns the registry's time, as the header Date of its latest response has stated it. known is false before the first
-// response. Date is not signed, so never judge the age of a proof by this time.
+// Now returns the registry's time, based on the Date header of its latest response. known is false before the first response.
+// Date is not signed, so never use this time to check the age of a proof.
 func (c *Client) Now() (now time.Time, known bool) { return c.clock.Now() }
 
 // Close closes the idle connections.
@@ -140,8 +138,8 @@ func (c *Client) Close() {
 	}
 }
 
-// wrote returns the index from which a write is visible, and makes later reads of this client wait for it. It
-// returns the zero Cursor if the registry did not state an index.
+// recordWrite returns the index at which a write became visible, and makes this client's later reads wait for that index. It
+// returns the zero Cursor if the response has no index.
 func (c *Client) wrote(h http.Header) wire.Cursor {
 	index := indexOf(h)
 	if index == (wire.Cursor{}) {
@@ -159,7 +157,7 @@ func (c *Client) wrote(h http.Header) wire.Cursor {
 	}
 }
 
-// indexOf returns the Dcann-Index of an answer, or the zero Cursor if it has none.
+// indexOf returns a response's Dcann-Index, or the zero Cursor if it has none.
 func indexOf(h http.Header) wire.Cursor {
 	index, err := wire.ParseCursor(h.Get(wire.HeaderIndex))
 	if err != nil {

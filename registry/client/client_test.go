@@ -24,7 +24,7 @@ const someID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrr
 // eventLine is the format of an event in a stream. Its arguments are the position and a number for the subject.
 const eventLine = `{"position":%d,"cursor":"%[1]d","type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064[2]x","seq":0}` + "\n"
 
-// clientOf serves f and returns a client of it.
+// clientOf starts a server with the handler f, and returns a client for it.
 func clientOf(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	t.Helper()
 	o.Transport = memnet.Transport()
@@ -36,7 +36,7 @@ func clientOf(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	return c
 }
 
-// writeProblem answers with the problem document for err.
+// writeProblem responds with the problem document for err.
 func writeProblem(w http.ResponseWriter, err error) {
 	p := wire.ProblemOf(err)
 	body, _ := wire.Encode(p)
@@ -112,8 +112,8 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 	}
 }
 
-// The server refuses the first request, and accepts the second. The client retries only temporary errors, and only within
-// the period Options.Retry.
+// The server rejects the first request, and accepts the second. The client retries only temporary errors, and only within
+// Options.Retry.
 func TestRetry(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -121,7 +121,7 @@ func TestRetry(t *testing.T) {
 		retry    time.Duration
 		first    error
 		calls    int32
-		wantKind registry.Kind // "" if it succeeds in the end
+		wantKind registry.Kind // "" if the call eventually succeeds
 	}{
 		{name: "unavailable, with retries", retry: time.Minute, first: &registry.Error{Kind: registry.Unavailable}, calls: 2},
 		{name: "quota, with retries", retry: time.Minute, first: &registry.Error{Kind: registry.Quota}, calls: 2},
@@ -181,7 +181,7 @@ func TestRetry(t *testing.T) {
 
 func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	t.Parallel()
-	base := "http://" + testkit.Address(t) // reserved, so that no other server answers there
+	base := "http://" + testkit.Address(t) // reserved, so that no other server listens there
 	c, err := New(base, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -191,8 +191,8 @@ func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	}
 }
 
-// Every response carries the index 42. After a write, but not after a read, the client sends it as min_index, so that any
-// node shows the client its own write.
+// Every response carries the index 42. After a write, but not after a read, the client sends it as min_index, so that it reads
+// its own write from any node.
 func TestReadsWaitForOwnWrites(t *testing.T) {
 	t.Parallel()
 	operations := [][]byte{[]byte("op~")}
@@ -248,8 +248,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 	}
 }
 
-// If a connection breaks in the middle of a batch, no operation is lost, and
-// none is answered twice.
+// If the connection breaks in the middle of a batch, every operation still gets exactly one result.
 func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -288,7 +287,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	})
 }
 
-// A batch is split into requests of at most batchLines lines and batchBytes bytes. The answers keep their order.
+// A batch is split into requests of at most batchLines lines and batchBytes bytes. The results keep their order.
 func TestBatchIsSentInParts(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int32
@@ -364,8 +363,7 @@ func TestResolveRefusesLineWithWrongID(t *testing.T) {
 	}
 }
 
-// An error of the caller's function is returned as it is, even if it looks like one
-// that could be retried.
+// The callback's error is returned unchanged, even if it looks retryable.
 func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// description is a client's copy of what the registry says of itself: see Options.DescriptionAge.
+// description caches the registry's description: see Options.DescriptionAge.
 type description struct {
 	lock    chan struct{} // held during a fetch, so that concurrent calls share it; guards the other fields
 	about   wire.Registry
 	expires time.Time
 
-	err      error // of the last fetch, for the calls that have waited for it
+	err      error // the last fetch's error, for the calls that were waiting for that fetch
 	failedAt time.Time
 }
 
@@ -27,8 +27,8 @@ func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 	})
 }
 
-// described returns the copy of the description, or else calls fetch. A description without a log is not kept, because a
-// caller may be waiting for the log.
+// cachedDescription returns the cached description, or else calls fetch. A description without a checkpoint key is not cached,
+// because a caller may be waiting for the log's first checkpoint.
 func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, error)) (wire.Registry, error) {
 	if c.options.DescriptionAge <= 0 {
 		return fetch()

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Calls that have waited for a fetch of the description share its failure. A later call has a try of its own.
+// Calls that wait for the same fetch of the description share its error. A later call fetches again.
 func TestConcurrentCallsWaitOnceForSilentRegistry(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file lists the active organisations of a country, for servers that need all its providers, recipients or
-// attestors. A list is the word of one node, so the caller proves each record before it relies on it.
+// This file lists a country's active organisations, for servers that need all its providers, companies or attestors. The list
+// comes unverified from one node, so the caller must verify each record before relying on it.
 
 // ErrTooManyOrganisations means that a list was cut off at the caller's limit.
 var ErrTooManyOrganisations = errors.New("too many organisations to list")
 
-// Directory says how to reach the nodes of one country.
+// Directory lists the organisations of one country by querying its nodes.
 type Directory struct {
 	Country     registry.Country
 	Nodes       []string // base URLs
 	Transport   http.RoundTripper
-	PageTimeout time.Duration // 0: DefaultTimeout
+	PageTimeout time.Duration // 0 means DefaultTimeout
 }
 
 // DirectoryEntry is an organisation, with its newest operation according to the node.
@@ -32,8 +32,8 @@ type DirectoryEntry struct {
 	Head registry.OpID
 }
 
-// Active returns the active organisations that have a role. It asks another node if one fails, or is silent. An error means
-// that the list is incomplete: the result is then the longest part that a node has sent, with at most limit entries.
+// Active returns the active organisations with the given role. It tries another node if one fails or stalls. An error means that
+// the list is incomplete: the result is then the longest partial list from any node, with at most limit entries.
 func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([]DirectoryEntry, error) {
 	if len(r.Nodes) == 0 {
 		return nil, registry.Errorf(registry.Unavailable, "no node of the country %s is known", r.Country)

@@ -1,10 +1,9 @@
-// Package client talks to one registry over HTTP. It submits operations and statements, fetches
-// records and follows the journal. A refusal by the registry comes back as an equal *registry.Error, so
-// errors.Is(err, registry.Conflict) works across the network.
+// Package client talks to one registry over HTTP. It submits operations and statements, fetches records and follows the event
+// stream. An error response is decoded into the same *registry.Error that the registry returned, so errors.Is(err,
+// registry.Conflict) works across the network.
 //
-// The client does not verify answers: package resolver does, with what this one fetches. A Client is safe for
-// concurrent use.
+// The client does not verify responses: package resolver verifies what this package fetches. A Client is safe for concurrent use.
 //
-// Start at New in client.go. The calls are in write.go, read.go and events.go. baseurls.go chooses the node to
-// ask, and request.go asks it. form.go decides whether an answer is the registry's, and refused.go makes the errors.
+// Start at New in client.go. The API calls are in write.go, read.go and events.go. baseurls.go chooses a node, and request.go
+// sends the request. form.go decides whether a response came from the registry, and refused.go builds the errors.
 package client

@@ -11,39 +11,35 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Follow says which events to read.
+// Follow selects the events that Client.Events reads.
 type Follow struct {
-	// After is the Cursor of the last event that the caller already has. The zero Cursor begins with the
-	// first entry of the journal.
+	// After is the Cursor of the last event that the caller already has. The zero Cursor starts at the first entry of the log.
 	After wire.Cursor
 	// Before, if not 0, makes the call end before the entry with this position. It cannot be used with Live.
 	Before uint64
-	// Live makes the call go on with new events. Without it, the call ends at the end of the journal.
+	// Live makes the call keep waiting for new events. Otherwise the call returns at the end of the log.
 	Live bool
-	// Seals makes the seals of the log appear among the events.
+	// Seals includes the log's seals in the events.
 	Seals bool
 	// Disconnected is called with the reason before a live stream is resumed. It may be nil.
 	Disconnected func(error)
-	// Parted is called if the registry was restored or recovered, and its journal now has other entries after
-	// last than the ones that were read. The caller must forget the events after last; the entries that
-	// replace them follow. why describes what happened.
+	// Parted is called if the registry was restored or recovered, so that its log diverges after last from the events already
+	// read. The caller must discard the events after last; their replacements are delivered next. why describes what happened.
 	//
-	// If Parted is nil, the call ends with the error why, whose kind is Conflict. It also does so if nothing
-	// that was read is left in the journal. After may then be a Cursor of another registry, and a wrong
-	// address must not make a caller forget everything.
+	// If Parted is nil, the call fails with the error why, whose kind is Conflict. It also fails if none of the events read are
+	// still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a caller discard
+	// everything.
 	Parted func(last wire.Cursor, why error)
 }
 
-// Events calls each with every change in the journal after Follow.After, in order, and with the seals if
-// Follow.Seals is set. No change is left out: positions have gaps only where there are seals. None comes
-// twice, unless the registry's journal has changed (Follow.Parted). A broken stream is resumed where it
-// stopped.
+// Events passes every change in the log after Follow.After to the callback, in order, including the seals if Follow.Seals is set.
+// No change is skipped: positions have gaps only where there are seals. No change is delivered twice, unless the registry's log
+// has diverged (Follow.Parted). A broken stream is resumed where it stopped.
 //
-// Events ends when ctx is done, at the first error of each, or at an error that trying again cannot help. It
-// also ends when no node answers for longer than Options.Retry. This limit no longer holds once a live stream
-// has begun.
+// Events returns when ctx is done, when the callback returns an error, or at an error that is not retryable. It also returns if
+// no node responds within Options.Retry, but once a live stream has begun, it reconnects indefinitely.
 //
-// The error's kind is Unverifiable when the registry's positions do not rise.
+// The error's kind is Unverifiable if the positions do not increase.
 func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) error) error {
 	r := reader{Follow: f, client: c, each: each, nodes: turns{baseURLs: &c.baseURLs}}
 	r.fresh, _ = ctx.Value(freshnessKey{}).(*Freshness)
@@ -83,10 +79,10 @@ type reader struct {
 	client   *Client
 	each     func(wire.Event) error
 	nodes    turns
-	fresh    *Freshness    // Freshness of the last answer
-	begun    bool          // a node has answered
-	waits    bool          // the request waits for this client's own writes
-	pause    time.Duration // before the next try
+	fresh    *Freshness    // of the last response
+	begun    bool          // a node has responded
+	waits    bool          // the request has a min_index for this client's own writes
+	pause    time.Duration // backoff before the next attempt
 	deadline time.Time     // when to give up, unless a live stream has begun
 }
 
@@ -112,14 +108,13 @@ func (r *reader) read(ctx context.Context) error {
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 
-	// A Cursor without an epoch means the registry's timeline at the time of the request.
+	// A Cursor without a timeline number refers to the registry's timeline at the time of the request.
 	if r.After.Next > 0 && r.After.Epoch == 0 {
 		r.After.Epoch = r.fresh.Index.Epoch
 	}
 	return err
 }
 
-// event handles one line of a stream.
 func (r *reader) event(line []byte) error {
 	var e wire.Event
 	if err := wire.Decode(line, &e); err != nil {
@@ -144,7 +139,7 @@ func (r *reader) event(line []byte) error {
 	return nil
 }
 
-// advance notes that everything up to a Cursor was read. The pauses and the deadline begin anew.
+// advance records that all events up to a Cursor were read. It resets the backoff and the retry deadline.
 func (r *reader) advance(to wire.Cursor) {
 	r.After = to
 	r.pause = firstPause
@@ -152,8 +147,8 @@ func (r *reader) advance(to wire.Cursor) {
 	r.deadline = now().Add(r.client.options.Retry)
 }
 
-// forget goes back to the last event that is still in the journal, if err names it and the caller can forget
-// later events. Otherwise it returns false.
+// rewind moves back to the last event that is still in the log, and calls Parted. It returns false if err names no such event, or
+// if Parted is nil.
 func (r *reader) forget(err error) bool {
 	refusal, _ := errors.AsType[*registry.Error](err)
 	last, ok := partedAt(refusal)
@@ -169,11 +164,10 @@ func (r *reader) forget(err error) bool {
 	return true
 }
 
-// resume returns nil when it is time to connect again after err. It returns an error if the call must end.
+// resume waits until it is time to reconnect after err, and returns nil. It returns an error if the call must end.
 func (r *reader) resume(ctx context.Context, err error) error {
 	refusal, _ := errors.AsType[*registry.Error](err)
-	// The registry has lost what this client wrote. The next request does not wait for that, so it is made at
-	// once.
+	// If the registry has lost this client's writes, the next request no longer waits for them, so it can be made at once.
 	lostWrites := refusal != nil && refusal.MinIndex != ""
 	lost := r.Live && r.waits && lostWrites
 	again := r.nodes.next(err) || lost
@@ -196,7 +190,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	return ctx.Err()
 }
 
-// partedAt returns the last event that was read and is still in the journal, if err names one.
+// partedAt returns the last event that was read and is still in the log, if err names one.
 func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	if err == nil || err.After == "" {
 		return last, false
@@ -205,5 +199,5 @@ func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	return last, parseErr == nil
 }
 
-// now is only for pauses, deadlines and Retry-After dates. Nothing that is signed or stored depends on it.
+// now is used only for backoff, deadlines and Retry-After dates. Nothing that is signed or stored depends on it.
 func now() time.Time { return time.Now() }

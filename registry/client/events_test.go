@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover Client.Events, which streams the journal. testkit.Virtual runs a test on a fake clock.
+// These tests cover Client.Events, which reads the event stream. testkit.Virtual runs a test on a fake clock.
 
 // If a live stream breaks, no event is repeated and none is missing.
 func TestEventsResume(t *testing.T) {
@@ -68,16 +68,15 @@ func TestEventsResume(t *testing.T) {
 	})
 }
 
-// With Options.Retry, a node that cannot answer yet is asked again. This is
-// so before the first event, and also in the middle of a journal that is read to its end.
+// With Options.Retry, an unavailable node is retried, both before the first event and in the middle of the stream.
 func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			var calls atomic.Int32
 			c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-				// Requests 1 and 3 are refused. Requests 2 and 4 get one event with that position, and the connection of 2
-				// then breaks.
+				// Requests 1 and 3 are rejected. Requests 2 and 4 each get one event, at position 2 and 4. The connection of
+				// request 2 then breaks.
 				n := calls.Add(1)
 				if n == 1 || n == 3 {
 					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
@@ -112,7 +111,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	})
 }
 
-// TestEventsRequestSealsAfterReconnect checks that Follow.Seals asks for the seals, also when a broken stream is resumed.
+// Follow.Seals adds seals=true to the request, including the request that resumes a broken stream.
 func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -146,7 +145,7 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 	})
 }
 
-// A live stream has begun even if it breaks before its first event.
+// A live stream reconnects even if it breaks before its first event.
 func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -196,8 +195,8 @@ func TestIdleStreamTimesOut(t *testing.T) {
 	})
 }
 
-// The time that a caller takes for a line does not count as silence of the
-// registry. The time between two heartbeats does not count either, however short Options.Timeout is.
+// Time spent in the callback does not count towards the idle timeout. A live stream also does not time out between two
+// heartbeats, however short Options.Timeout is.
 func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

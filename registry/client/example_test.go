@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A client fetches a passport's history with its proofs. It verifies nothing: packages resolver and proof do that.
-// When a node refuses a request, errors.Is finds the kind of the refusal.
+// A client fetches a passport's history with its proofs. It verifies nothing: packages resolver and proof do that. When a node
+// rejects a request, errors.Is matches the error's kind.
 func Example() {
-	country := rogue.New() // a registry in memory, with the passport of Alice
+	country := rogue.New() // an in-memory registry with Alice's passport
 	node := rogue.NewNode()
 	defer node.Close()
 	node.Show(country.Seal())

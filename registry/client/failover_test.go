@@ -32,7 +32,7 @@ type fakeNode struct {
 
 func (n *fakeNode) setHandler(f http.HandlerFunc) { n.handle.Store(&f) }
 
-// startNodes starts nodes that accept every operation, and returns a client of all of them.
+// startNodes starts nodes that accept every operation, and returns a client that lists all of them.
 func startNodes(t *testing.T, count int, o Options) ([]*fakeNode, *Client) {
 	t.Helper()
 	var nodes []*fakeNode
@@ -80,15 +80,15 @@ func callCounts(nodes []*fakeNode) (n []int32) {
 	return n
 }
 
-// If a node cannot answer now, the client asks the next one at once, even without
-// Options.Retry. Later calls begin with the node that answered.
+// If a node is unavailable, the client tries the next one at once, even without Options.Retry. Later calls start with the node
+// that responded.
 func TestFailoverToNextNode(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		name     string
-		first    http.HandlerFunc // nil: the node is gone
-		calls    []int32          // of each node, after two submissions
-		wantKind registry.Kind    // of the first submission's error
+		first    http.HandlerFunc // the first node's handler; nil if that node is down
+		calls    []int32          // requests per node, after two submissions
+		wantKind registry.Kind    // kind of the first submission's error
 	}{
 		{name: "gone", first: nil, calls: []int32{0, 2, 0}},
 		{name: "hangs up", first: abortConnection, calls: []int32{1, 2, 0}},
@@ -98,7 +98,7 @@ func TestFailoverToNextNode(t *testing.T) {
 			first: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 			calls: []int32{1, 2, 0},
 		},
-		// These refusals are final, so no other node is asked.
+		// These errors are final, so no other node is tried.
 		{name: "quota", first: refuseWith(registry.Quota), calls: []int32{2, 0, 0}, wantKind: registry.Quota},
 		{name: "conflict", first: refuseWith(registry.Conflict), calls: []int32{2, 0, 0}, wantKind: registry.Conflict},
 		{name: "internal", first: refuseWith(registry.Internal), calls: []int32{2, 0, 0}, wantKind: registry.Internal},
@@ -139,8 +139,7 @@ func TestFailoverToNextNode(t *testing.T) {
 	}
 }
 
-// If no node can answer, each is asked once. With Options.Retry they are all asked again, until
-// one answers.
+// If all nodes are unavailable, each is tried once. With Options.Retry, they are all tried again until one succeeds.
 func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -179,12 +178,12 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	})
 }
 
-// transport is a function that makes the requests.
+// transport adapts a function to http.RoundTripper.
 type transport func(*http.Request) (*http.Response, error)
 
 func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// When the caller's context is done, no other node is asked.
+// When the caller's context is done, no other node is tried.
 func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -241,14 +240,13 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	})
 }
 
-// If a node answers only the beginning of a batch, only the rest is sent to the
-// next node.
+// If a node returns results for only the start of a batch, only the remaining operations are sent to the next node.
 func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 
-		// answer returns a handler that breaks the connection after most lines.
+		// answer returns a handler that breaks the connection after the given number of lines.
 		answer := func(most int) http.HandlerFunc {
 			return func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set(wire.HeaderIndex, "7.42")
@@ -299,8 +297,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 	})
 }
 
-// A live stream that breaks is resumed at another node. It also begins there if the
-// first node cannot answer.
+// A broken live stream resumes on another node. It also starts on another node if the first is unavailable.
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -349,7 +346,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 			t.Errorf("stream over several nodes: got %v disconnections, want at least 3", disconnects)
 		}
 
-		// If no node answers, the stream never begins.
+		// If all nodes are unavailable, the stream never begins.
 		nodes, c = startNodes(t, 3, Options{})
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
@@ -366,7 +363,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 	})
 }
 
-// A read stores the Freshness of its answer, if the caller asks for it.
+// Every kind of read stores its response's Freshness if the caller uses WithFreshness.
 func TestFreshness(t *testing.T) {
 	t.Parallel()
 	var header atomic.Value

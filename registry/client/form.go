@@ -10,10 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file decides whose answer it is. A proxy before a node answers by itself when it has lost the node: with 404,
-// a page, a redirect or nothing. Only an answer in the registry's own form may mean "done", "absent" or "that is all".
+// This file decides whether a response came from the registry. A proxy that has lost its node responds by itself, with a 404, an
+// HTML page, a redirect or an empty body. Only a response in the registry's own format may be taken to mean success, a missing
+// record or the end of a list.
 
-// form has texts of which a registry's answer to a call contains at least one.
+// form lists substrings that identify the registry's response to a call. A genuine response contains at least one.
 type form []string
 
 var (
@@ -33,30 +34,30 @@ func (f form) in(body []byte) bool {
 	return slices.ContainsFunc(f, func(text string) bool { return bytes.Contains(body, []byte(text)) })
 }
 
-// typed reports whether an answer has the media type that was asked for.
+// hasAcceptedType reports whether a response has the requested media type.
 func (r call) typed(res *http.Response) bool {
 	return wire.IsMediaType(res.Header.Get("Content-Type"), r.accept)
 }
 
-// succeeded reports whether an answer claims to hold what was asked for. Any other is for Client.refused. A DID
-// resolution carries its own error, with any status.
+// succeeded reports whether a response claims success. Other responses go to Client.responseError. A DID resolution result is
+// accepted with any status, because it carries its own error.
 func (r call) succeeded(res *http.Response) bool {
 	return res.StatusCode/100 == 2 || r.accept == wire.TypeResolution && r.typed(res)
 }
 
-// checkForm returns an error that wraps ErrNoRegistry, unless an answer that has succeeded is the registry's. For a
-// stream, body is the first line, or empty if there is none.
+// checkForm returns an error that wraps ErrNoRegistry if a successful response did not come from the registry. For a stream, body
+// is the first line, or empty if there is none.
 func (r call) checkForm(res *http.Response, body []byte) error {
 	text := bytes.TrimSpace(body)
 	own := bytes.HasPrefix(text, []byte("{")) && r.form.in(text)
 	switch {
-	case r.limit == 0: // a stream can be empty, so its headers count too
+	case r.limit == 0: // a stream can be empty, so its headers are also accepted as evidence
 		own = own || res.StatusCode == http.StatusOK && (r.typed(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // hashes of another length are the registry's fault, and text is not
+	case r.accept == wire.TypeTile: // binary data of the wrong length is blamed on the registry, but text is not
 		own = r.typed(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.typed(res) && r.form.in(body)
-	case slices.Equal(r.form, formBundle): // a wrong bundle is held against the node
+	case slices.Equal(r.form, formBundle): // be strict, because a wrong bundle is blamed on the node
 		own = own && r.typed(res)
 	}
 	if own {

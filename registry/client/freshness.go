@@ -9,24 +9,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Freshness says how recent the answer to a read is.
+// Freshness describes how recent the response to a read is.
 type Freshness struct {
-	// Index is the Raft index that the answer shows. A later read with this min_index is at least as recent,
-	// whichever node answers. It is the zero Cursor if the registry did not state an index.
+	// Index is the Raft index that the response reflects. A later read with this min_index is at least as recent, whichever node
+	// responds. It is the zero Cursor if the registry sent no index.
 	Index wire.Cursor
 
-	// Staleness is how old the answer may be, in whole seconds: it shows everything that was acknowledged
-	// this long before the node looked it up. It has a meaning only if Known is true. A stale read may be
-	// answered by a node that does not know its staleness.
+	// Staleness is the maximum age of the response, in whole seconds: the response reflects every write that was acknowledged at
+	// least this long before the lookup. It is valid only if Known is true. A stale read may be served by a node that does not
+	// know its staleness.
 	Staleness time.Duration
 	Known     bool
 }
 
 type freshnessKey struct{}
 
-// WithFreshness returns a context with which a read stores the Freshness of its answer in f. If a read takes
-// several requests, f describes the last answer. Use f for one read at a time. While the read goes on, only
-// its callback may look at f.
+// WithFreshness returns a context that makes a read store its response's Freshness in f. If a read takes several requests, f
+// describes the last response. Use f for one read at a time. During the read, only the read's callback may access f.
 func WithFreshness(ctx context.Context, f *Freshness) context.Context {
 	return context.WithValue(ctx, freshnessKey{}, f)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Checkpoint fetches the published checkpoint, as a signed note. It checks nothing. The error's kind is one
-// that every read can have.
+// Checkpoint fetches the published checkpoint, as a signed note, without verifying it. The errors are those common to all reads
+// (see Record).
 func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 	r := c.read(wire.PathCheckpoint)
 	r.accept = wire.TypeCheckpoint
@@ -22,9 +22,9 @@ func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 	return string(a.body), err
 }
 
-// CheckConsistency checks that the log of a verified checkpoint begins with all entries of an older one. It
-// fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
-// if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
+// CheckConsistency checks that the verified checkpoint newer extends older, and fetches the few tiles that this takes. The
+// error's kind is Unverifiable if the log has shrunk or forked, or if a tile is wrong. Otherwise it is NotFound, or one of those
+// common to all reads (see Record).
 func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkpoint) error {
 	tiles, err := c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) })
 	if err != nil {
@@ -33,8 +33,9 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 	return newer.Extends(older, tiles)
 }
 
-// FetchTiles fetches the tiles of a checkpoint that a Merkle proof needs, in one round trip. Which tiles those are depends only
-// on sizes, so dryRun lists them by computing the proof from blank tiles. The errors are those of Leaves.
+// FetchTiles fetches the tiles of a checkpoint that a Merkle proof needs, in one round trip. The set of tiles depends only on
+// tree sizes, so FetchTiles finds it by calling dryRun, which must compute the proof from the blank tiles that it is given. It
+// returns the same errors as Leaves.
 func (c *Client) FetchTiles(ctx context.Context, of proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
 	dryRun(set)
@@ -52,9 +53,9 @@ func (c *Client) FetchTiles(ctx context.Context, of proof.Checkpoint, dryRun fun
 	return set, nil
 }
 
-// tileSet is a merkle.Tiles that adds a blank tile for each one that it lacks.
+// tileSet is a merkle.Tiles that records the requested tiles. It returns zeros for a tile that has not been fetched.
 type tileSet struct {
-	names  []merkle.Tile // without their widths
+	names  []merkle.Tile // Width is always 0
 	hashes [][]byte
 }
 
@@ -67,8 +68,8 @@ func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
 	return s.hashes[slices.Index(s.names, name)], nil
 }
 
-// Tiles returns the hashes of the log of a checkpoint, which need not be published yet. It fetches each tile
-// when it is first asked for, and is not safe for concurrent use.
+// Tiles returns the hash tiles of a checkpoint's log. The checkpoint need not be published yet. The result fetches each tile on
+// first use, and is not safe for concurrent use.
 func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
 	fetched := make(map[merkle.Tile][]byte)
 	return tiles(func(t merkle.Tile) (_ []byte, err error) {
@@ -80,8 +81,8 @@ func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
 	})
 }
 
-// Leaves fetches the leaves from 256·index on: 256 of them, or as many as the checkpoint has. It does not
-// compare them with the root. The error's kind is NotFound, or one that every read can have.
+// Leaves fetches up to 256 leaves of a checkpoint's log, starting at leaf 256·index. It does not verify them against the root.
+// The error's kind is NotFound, or one of those common to all reads (see Record).
 func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) ([]merkle.Leaf, error) {
 	raw, err := c.tile(ctx, of, merkle.Tile{Level: merkle.Entries, Index: index}, 2+merkle.LeafSize)
 	if err != nil {
@@ -96,7 +97,7 @@ func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) (
 	return leaves, nil
 }
 
-// tile fetches a tile as wide as it is under a checkpoint. Each of its items has so many bytes.
+// tile fetches a tile at the width that it has in a checkpoint's log. item is the size of one hash or leaf entry, in bytes.
 func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, item int) ([]byte, error) {
 	t.Width = int(min(256, of.Size>>(8*max(t.Level, 0))-256*t.Index))
 	r := get(fmt.Sprintf("/%s?%s=%d&%s=true", t.Path(), wire.ParamEpoch, of.Epoch, wire.ParamPending))
@@ -113,7 +114,7 @@ func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, i
 	return raw, nil
 }
 
-// tiles makes a merkle.Tiles of a function.
+// tiles adapts a function to merkle.Tiles.
 type tiles func(merkle.Tile) ([]byte, error)
 
 func (f tiles) Tile(t merkle.Tile) ([]byte, error) { return f(t) }

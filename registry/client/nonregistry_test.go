@@ -21,13 +21,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover answers that come from something other than a registry, such as a proxy.
+// These tests cover responses that come from something other than a registry, such as a proxy.
 
 func errorOf[T any](_ T, err error) error { return err }
 
 func ignore[T any](T) error { return nil }
 
-// everyCall has a call of each method of Client that takes a context. A method that is missing fails the test.
+// everyCall returns a sample call for each Client method that takes a context. It fails the test if a method is missing.
 func everyCall(t *testing.T) map[string]func(*Client) error {
 	ctx := t.Context()
 	op := []byte("op~")
@@ -84,7 +84,6 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 	return calls
 }
 
-// fixedResponse returns a handler with a fixed response.
 func fixedResponse(status int, typ, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", typ)
@@ -93,8 +92,8 @@ func fixedResponse(status int, typ, body string) http.HandlerFunc {
 	}
 }
 
-// The answer of a proxy or a web server is not taken for the registry's. It
-// counts neither as a refusal, nor as a success, nor as a reason to try again.
+// A response from a proxy or a web server is not mistaken for the registry's. It is not treated as a registry error, as a success
+// or as a reason to retry.
 func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -116,7 +115,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 				`it leads to "https://registry.example/"`,
 			},
 			{fixedResponse(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
-			// A successful status with a body that no registry would send gets a hint at a proxy.
+			// For a successful status with a body that no registry would send, the error suggests that a proxy responded.
 			{fixedResponse(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
 			{fixedResponse(200, "application/octet-stream", "Back soon"), "a proxy"},
 			{fixedResponse(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},
@@ -170,8 +169,7 @@ func TestWrongScheme(t *testing.T) {
 	}
 }
 
-// The last of several nodes may be down. The error then begins with what
-// another node answered.
+// If the last of several nodes is down, the error message still begins with an earlier node's error response.
 func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

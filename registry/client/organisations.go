@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	maxListPages = 10_000           // a node could send pages without end
+	maxListPages = 10_000           // guards against a node that sends endless pages
 	maxQuotaWait = 15 * time.Second // for one page
 )
 
@@ -24,14 +24,15 @@ func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (w
 	return page, err
 }
 
-// OrganisationPages yields the pages of the organisations that q selects, also the empty ones. q.Limit is the most
-// organisations of all pages together, and 0 means all. The list is complete if the last page has no Next. Otherwise Next
+// OrganisationPages yields the pages of the organisations that q selects, including empty pages. q.Limit is the maximum number of
+// organisations across all pages, and 0 means no limit. The list is complete if the last page has no Next. Otherwise Next
 // continues the list directly after that page.
 //
-// A long list exceeds a node's rate limit, so each page waits up to 15 s for that limit, even without Options.Retry.
+// A long list exceeds a node's rate limit, so each page is retried for up to 15 s while it is rate-limited, even without
+// Options.Retry.
 //
-// The iteration ends after the first error. Its kind is Unverifiable if the list has not ended after 10,000 pages, or
-// if the paging is inconsistent. Otherwise it is Invalid, or one that every read can have.
+// The iteration ends after the first error. The error's kind is Unverifiable if the list has not ended after 10,000 pages, or if
+// the paging is inconsistent. Otherwise it is Invalid, or one of those common to all reads (see Record).
 func (c *Client) OrganisationPages(ctx context.Context, q wire.OrganisationQuery) iter.Seq2[wire.OrganisationPage, error] {
 	return func(yield func(wire.OrganisationPage, error) bool) {
 		next := q
@@ -64,7 +65,7 @@ func (c *Client) OrganisationPages(ctx context.Context, q wire.OrganisationQuery
 	}
 }
 
-// organisationsWithinQuota fetches one page, and waits as Retry-After says while the node's rate limit refuses it.
+// organisationsWithinQuota fetches one page. While the node rate-limits the request, it retries after Retry-After.
 func (c *Client) organisationsWithinQuota(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
 	limited := func(err error) (bool, time.Duration) {
 		return errors.Is(err, registry.Quota) && retryAfter(err) > 0, retryAfter(err)

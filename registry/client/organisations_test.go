@@ -19,8 +19,8 @@ func writeOrganisations(w http.ResponseWriter, page wire.OrganisationPage) {
 	w.Write(body)
 }
 
-// sparseList is a node with the organisations 1 to 100, of which it examines 10 for a page. Seq is an organisation's number.
-// The node allows one request a second.
+// sparseList returns a fake node with the organisations 1 to 100. It examines 10 per page, and lists those in matches. Seq is an
+// organisation's number. The node allows one request a second.
 func sparseList(matches []uint64) http.HandlerFunc {
 	var answered time.Time
 	return func(w http.ResponseWriter, r *http.Request) {

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// writeTries records the tries of one write, which may run at several nodes at once.
+// writeTries counts the attempts of one write, which may run on several nodes at once.
 type writeTries struct {
 	all        atomic.Int32
-	mayBeTaken atomic.Int32 // those that may have stored the write
+	mayBeTaken atomic.Int32 // attempts that may have stored the write
 }
 
-// begin counts a try. Make its request with the returned context, and pass its error to record.
+// begin counts a new attempt. The caller must make the request with the returned context, and pass its error to record.
 func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(error)) {
 	w.all.Add(1)
 	ctx, notSent := outbound.TraceSending(ctx)
@@ -27,8 +27,8 @@ func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(
 	}
 }
 
-// provesNotStored reports whether the error of a request that was sent is a refusal. A timeout, a lost connection and a proxy's
-// page prove nothing. Neither does a 503 without a cause.
+// provesNotStored reports whether err proves that the registry rejected a request that was sent. A timeout, a lost connection, a
+// proxy's error page and a 503 without a cause prove nothing.
 func provesNotStored(err error) bool {
 	why := cause.Of(err)
 	_, unanswered := errors.AsType[noAnswer](err)
@@ -47,8 +47,8 @@ func provesNotStored(err error) bool {
 	return true
 }
 
-// explain gives the final error of a write the cause "outcome-unknown" if any try may have stored it. The kind stays that of the
-// last try.
+// explain sets the cause of a write's final error to "outcome-unknown" if any attempt may have stored the write. The error keeps
+// the last attempt's kind.
 func (w *writeTries) explain(err error) error {
 	if w.mayBeTaken.Load() == 0 {
 		return err

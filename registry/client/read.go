@@ -10,9 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Record fetches a record. A deactivated or erased record is returned as a tombstone, not as an error. The
-// error's kind is NotFound or Misdirected, or one that every read can have: Unavailable, Quota, Unverifiable,
-// Internal, or Conflict (see New).
+// Record fetches a record. A deactivated or erased record is returned as a tombstone, not as an error. The error's kind is
+// NotFound, Misdirected, or one of those common to all reads: Unavailable, Quota, Unverifiable, Internal, or Conflict (see New).
 func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error) {
 	var r wire.Record
 	if _, err := c.do(ctx, c.read(wire.RecordPath(id)).expecting(formRecord, maxAnswer), &r); err != nil {
@@ -72,9 +71,9 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 	}
 }
 
-// ResolveDID resolves a DID by the W3C's DID Resolution. A deactivated DID is a result whose metadata says
-// so. If the result holds an error, ResolveDID also returns it as an error, whose kind is NotFound, Invalid
-// or Internal.
+// ResolveDID resolves a DID as specified by W3C DID Resolution. A deactivated DID is not an error, and is flagged in the result's
+// metadata. If the result contains an error, ResolveDID also returns it as a Go error, whose kind is NotFound, Invalid or
+// Internal.
 func (c *Client) ResolveDID(ctx context.Context, did string) (wire.Resolution, error) {
 	var result wire.Resolution
 	r := c.read(wire.PathIdentifiers+did).expecting(formResolution, maxAnswer)

@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Replay fetches all operations of a record and verifies them on this machine, by the registry's rules. A
-// wallet signs the whole record with each change. So it must start from what the holder signed, not from what
-// a registry claims. Otherwise a registry could slip a rotation key into its answer, and the holder would
-// sign it.
+// Replay fetches all operations of a record and verifies them locally, by the registry's rules. A wallet signs the whole record
+// with each change, so it must start from what the holder signed, not from what a registry claims. Otherwise a registry could
+// slip a rotation key into its response, and the holder would sign it.
 //
-// entries has the operations as the registry sent them, one for each in the history. In history, only the last operation that
-// lists a strand has its disclosure. The error's kind is Unverifiable if they break the rules, and Gone if the record was erased.
+// entries holds the operations as the registry sent them, one for each operation in history. In history, a strand's disclosure is
+// attached only to the last operation that lists the strand. The error's kind is Unverifiable if the operations break the rules,
+// and Gone if the record was erased.
 func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.Replay, entries []wire.HistoryEntry, err error) {
 	about, err := c.Registry(ctx)
 	if err != nil {
@@ -43,14 +43,14 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 	if history, err = ReplayEntries(id, about.Policy, entries); err != nil {
 		return nil, nil, err
 	}
-	for i, accepted := range history.Operations() { // an operation on a later page may have undone it
+	for i, accepted := range history.Operations() { // an operation on a later page may have undone an earlier one
 		entries[i].Undone = accepted.Undone
 	}
 	return history, entries, nil
 }
 
-// ReplayEntries is Client.Replay for entries that were fetched before, from a registry with this policy. It needs no
-// network.
+// ReplayEntries is like Client.Replay, but works offline on entries that were already fetched from a registry with the given
+// policy.
 func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.HistoryEntry) (*registry.Replay, error) {
 	history := registry.ReplayPast(id.Country(), policyOfStay(policy, id.Country(), entries))
 	for i, entry := range withoutRepeatedDisclosures(entries) {
@@ -71,10 +71,10 @@ func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.Histor
 	return history, nil
 }
 
-// withoutRepeatedDisclosures returns a copy of entries in which each disclosure stands only in the last entry that has it.
+// withoutRepeatedDisclosures returns a copy of entries that keeps only the last occurrence of each disclosure.
 //
 // A registry sends a public strand's disclosure with every operation that lists the strand. Parsing and tracking all these copies
-// would cost more than the signatures. A replay holds the same disclosures at its end without them.
+// would cost more than verifying the signatures, and the replay ends with the same disclosures without them.
 func withoutRepeatedDisclosures(entries []wire.HistoryEntry) []wire.HistoryEntry {
 	entries = slices.Clone(entries)
 	seen := map[string]bool{}
@@ -111,8 +111,9 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 	return err
 }
 
-// policyOfStay returns the policy for the entries up to the next move. The policy of a country that the
-// passport has left is not known here. But its recovery window was over when it closed the passport.
+// policyUntilMove returns the policy to apply to entries up to the passport's next move. The policy of a country that the
+// passport has left is unknown here. But its recovery window must have passed when it closed the passport, so the longest such
+// window is assumed.
 func policyOfStay(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000
@@ -121,7 +122,7 @@ func policyOfStay(p registry.Policy, country registry.Country, entries []wire.Hi
 	return p
 }
 
-// arrive appends the move that has followed a transfer.
+// arrive applies the two steps that complete a transfer: the old country closes the passport, and it arrives in the new one.
 func arrive(history *registry.Replay, transfer wire.HistoryEntry, destination registry.Policy) error {
 	a, err := registry.ParseArrival([]byte(transfer.Arrival))
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// history is a registry's account of one record, which may be false.
+// history is one record's history as a registry serves it, which a test may forge.
 type history struct {
 	t    *testing.T
 	id   registry.ID
@@ -91,8 +91,8 @@ func (h *history) fetch() (*registry.Replay, error) {
 	return replayed, err
 }
 
-// A thief uses the weaker, daily key to take the passport over, and the stronger, safe key undoes that. Replay must arrive
-// at the recovered record.
+// A thief uses the weaker key (daily) to take over the passport, and the stronger key (safe) undoes that. Replay must return the
+// recovered record.
 func TestReplayAcceptsValidHistory(t *testing.T) {
 	t.Parallel()
 	safe, daily, thief := testkit.Key(), testkit.Key(), testkit.Key()
@@ -111,8 +111,8 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 	}
 }
 
-// TestReplayRefusesForgedHistory checks that a wallet refuses false histories. A wallet signs the whole record with
-// each change, so it would otherwise sign whatever a registry adds.
+// A wallet signs the whole record with each change. If Replay accepted a forged history, the wallet would sign whatever a
+// registry had added.
 func TestReplayRefusesForgedHistory(t *testing.T) {
 	t.Parallel()
 	safe, attacker := testkit.Key(), testkit.Key()
@@ -131,8 +131,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			h.id = id
 		}, "but labels it as"},
 		{"a broken signature", func(h *history) {
-			// This changes a character well before the end: the last one holds only two bits of the
-			// signature.
+			// Change a character well before the end, because the last one holds only two bits of the signature.
 			text := []byte(h.page.Operations[0].Operation)
 			at := bytes.IndexByte(text, '~') - 10
 			if text[at] == 'A' {
@@ -167,7 +166,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 	}
 }
 
-// A registry serves an erased record's history without the operations' texts.
+// A registry serves an erased record's history without the operations' contents.
 func TestReplayOfErasedRecordIsGone(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
@@ -179,8 +178,8 @@ func TestReplayOfErasedRecordIsGone(t *testing.T) {
 	}
 }
 
-// A registry repeats a public strand's disclosure in each operation. The replay parses it once, and still holds a removed strand
-// that a recovery could bring back.
+// A registry repeats a public strand's disclosure in each operation. Replay parses it only once, and keeps the disclosure of a
+// removed strand that a recovery could restore.
 func TestReplayParsesEachDisclosureOnce(t *testing.T) {
 	t.Parallel()
 	sheet, phone := testkit.Key(), testkit.Key()

@@ -15,18 +15,18 @@ import (
 
 // call describes one request, which may be made several times.
 type call struct {
-	base   string // set for each try
-	alive  func() // set for each try: see stall.Try
+	base   string // the node's base URL, set for each attempt
+	alive  func() // reports progress, set for each attempt: see stall.Try
 	method string
 	path   string // with query
 	body   []byte
 	typ    string // media type of body
 	accept string
 	form   form
-	limit  int64        // of the answer, in bytes; 0 for a stream
+	limit  int64        // maximum response size, in bytes; 0 for a stream
 	writes *writeTries  // set if the request changes the registry
-	waits  *wire.Cursor // the min_index in path; nil: none
-	plain  bool         // the answer is mostly hashes and signatures: on a quick line, compressing it takes more time than it saves
+	waits  *wire.Cursor // the min_index in path, or nil
+	plain  bool         // for responses that are mostly hashes and signatures: on a fast link, compression costs more time than it saves
 	live   bool         // the stream has heartbeats
 	opened func()       // called when a stream begins, before its first line; may be nil
 }
@@ -37,15 +37,15 @@ func post(path, typ string, body []byte) call {
 	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON, writes: new(writeTries)}
 }
 
-// expecting sets the form of the answer, and its greatest size.
+// expecting sets the expected form and the maximum size of the response.
 func (r call) expecting(f form, limit int64) call {
 	r.form = f
 	r.limit = limit
 	return r
 }
 
-// read returns a GET request with the consistency that the options ask for. If this client has written, the
-// request waits until the node shows these writes.
+// read returns a GET request with the configured consistency. If this client has written, the request includes min_index, so that
+// the node waits until it has applied those writes.
 func (c *Client) read(path string) call {
 	sep := "?"
 	if strings.Contains(path, "?") {
@@ -65,7 +65,7 @@ func (c *Client) read(path string) call {
 	return r
 }
 
-// open makes the request once. It returns only answers that have succeeded. The caller closes the body.
+// open makes the request once, and returns an error for an unsuccessful response. The caller closes the body.
 func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 	if r.writes == nil {
 		return c.exchange(ctx, r)
@@ -94,8 +94,8 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 	return nil, c.refused(r, res, body)
 }
 
-// ping calls alive for as long as a node says that it lives. A slow write then stays with that node: all nodes
-// pass their writes to one leader, and a copy would only add to its load.
+// ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged: all nodes
+// forward writes to the same leader, so a second request would only add to its load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
 	return stall.Every(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
@@ -103,7 +103,7 @@ func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func
 			return
 		}
 		defer res.Body.Close()
-		_, _ = io.CopyN(io.Discard, res.Body, maxProblem) // so that the connection is used again
+		_, _ = io.CopyN(io.Discard, res.Body, maxProblem) // drain the body, so that the connection is reused
 		if res.StatusCode == http.StatusOK {
 			alive()
 		}
@@ -137,13 +137,13 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	return res, nil
 }
 
-// answer is what one node has said.
+// answer is one node's response.
 type answer struct {
 	*http.Response
 	body []byte // nil for a stream, whose Body is still open
 }
 
-// once makes the request at one node, and reads the whole answer.
+// once sends the request to one node, and reads the whole response.
 func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
@@ -168,7 +168,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	return answer{res, body}, r.checkForm(res, body)
 }
 
-// progress calls alive after each read.
+// progress is a Reader that calls alive after each read.
 type progress struct {
 	io.Reader
 	alive func()
@@ -179,7 +179,7 @@ func (p progress) Read(b []byte) (int, error) {
 	return p.Reader.Read(b)
 }
 
-// fetch makes the request, and repeats it as Options.Retry says.
+// fetch makes the request, and retries it according to Options.Retry.
 func (c *Client) fetch(ctx context.Context, r call) (a answer, err error) {
 	err = c.retry(ctx, func(nodes *turns) (err error) {
 		a, err = nodes.ask(ctx, r, c.once)
@@ -188,7 +188,7 @@ func (c *Client) fetch(ctx context.Context, r call) (a answer, err error) {
 	return a, err
 }
 
-// do is fetch, and decodes the answer into v.
+// do calls fetch, and decodes the response into v.
 func (c *Client) do(ctx context.Context, r call, v any) (*http.Response, error) {
 	a, err := c.fetch(ctx, r)
 	if err != nil {

@@ -17,18 +17,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Resolve resolves any number of identifiers, up to wire.MaxResolve in one request. It calls each with every
-// answer, in the order of ids. A refused identifier is an answer, not an error. Resolve ends at the first
-// error of the connection, of each, or of a whole request.
+// Resolve resolves any number of identifiers, in requests of up to wire.MaxResolve. It passes one result line per identifier to
+// the callback, in the order of ids. A failure for one identifier is a result, not an error. Resolve returns early if the
+// connection, the callback or a whole request fails.
 //
-// A resolver may refuse single identifiers with status 429. Resolve asks for these again after their Retry-After, for as
-// long as Options.Retry allows for each request. When that time is over, the refusal is the answer.
+// A resolver may rate-limit individual identifiers with status 429. Resolve retries them after their Retry-After, for up to
+// Options.Retry per request. After that, it delivers the 429 line.
 //
-// It also asks again for identifiers whose country the resolver cannot reach (status 503), or whose provider's country.
-// There, Options.Retry counts once for each country and outage, across calls, and the last try may come up to a quarter of that time,
-// plus 2 s, later. If ctx has a deadline, the retries of an outage take at most half of the time that is left when Resolve meets it,
-// and less if other countries have stayed down. Resolve then delivers those identifiers with their last answers. After a
-// cancellation, it delivers none that were waiting.
+// Resolve also retries an identifier if the resolver cannot reach its country (status 503), or the country of one of its
+// providers. For these outages, Options.Retry applies once per country and outage, across calls, and the last attempt may be late
+// by up to a quarter of that time plus 2 s. If ctx has a deadline, an outage's retries take at most half of the time that remains
+// when Resolve first sees the outage, and less if other countries are still down. Resolve then delivers the last result for each
+// affected identifier. If ctx is cancelled, it delivers none of the waiting results.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
 	down := outageDeadlines{}
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
@@ -45,7 +45,8 @@ func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.
 	return nil
 }
 
-// maxHeldBytes limits the text of the answers that wait behind one that is retried. Later identifiers are asked for again.
+// maxHeldBytes limits the total size of the results that are buffered behind a line that is being retried. Identifiers beyond the
+// limit are requested again.
 const maxHeldBytes = 32 << 20
 
 // resolveBatch is one request of Resolve, with its retries.
@@ -54,8 +55,8 @@ type resolveBatch struct {
 	ids    []registry.ID
 	each   func(wire.ResolveLine) error
 
-	delivered int              // how many answers each has received
-	held      map[int]heldLine // by index in ids: the answers that each has not received yet
+	delivered int              // number of results passed to the callback
+	held      map[int]heldLine // results not yet passed to the callback, by index in ids
 	heldBytes int
 	began     time.Time
 
@@ -63,31 +64,31 @@ type resolveBatch struct {
 	down        outageDeadlines      // shared by all requests of the call
 }
 
-// heldLine is an answer that waits for its turn.
+// heldLine is a result that is buffered until all earlier results are delivered.
 type heldLine struct {
 	wire.ResolveLine
 	size int
 
-	retried    bool             // it also waits for a better answer
-	outage     registry.Country // whose outage this answer or an earlier one for the identifier has met
+	retried    bool             // the identifier will be requested again
+	outage     registry.Country // the country whose outage affected this or an earlier result for the identifier
 	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
-	awaits     registry.ID      // the unreachable provider for which a record is retried
+	awaits     registry.ID      // the unreachable provider that causes the record to be retried
 
-	// These are of the latest response, which may be a refusal that has not replaced the record.
+	// These fields describe the latest response, which may be an error even though ResolveLine still holds an earlier record.
 	lastStatus int
 	retryAfter time.Duration
 }
 
-// errHeldFull ends a request whose answers find no more room.
+// errHeldFull aborts a request when the buffered results exceed maxHeldBytes.
 var errHeldFull = errors.New("too many answers are held")
 
-// run delivers all answers, or returns an error. An error of each has the type stopped.
+// run delivers all results, or returns an error. An error from the callback is wrapped in the type stopped.
 func (b *resolveBatch) run(ctx context.Context) error {
 	err := b.askUntilFinal(ctx)
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // a response that has stalled may have left answers behind an outage
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // results may still be buffered behind an outage if a response stalled
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
 	if !passing(err) || ctx.Err() != nil {
@@ -104,7 +105,7 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	return nil
 }
 
-// askUntilFinal repeats the request for the lines that are retried.
+// askUntilFinal repeats the request until no line needs a retry.
 func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 	for pause := firstPause; ; pause = min(2*pause, time.Second) {
 		if err := b.askOnce(ctx); err != nil {
@@ -128,8 +129,8 @@ func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 	}
 }
 
-// askOnce gets one response for the unanswered identifiers. If it retries outages, it gives up when their time is over, without
-// an error.
+// askOnce gets one response for the identifiers that have no final result. If the retry deadline for outages passes during the
+// request, it gives up and returns nil.
 func (b *resolveBatch) askOnce(ctx context.Context) error {
 	request := ctx
 	if deadline := b.beginOutageRetry(); !deadline.IsZero() {
@@ -146,8 +147,7 @@ func (b *resolveBatch) askOnce(ctx context.Context) error {
 	return err
 }
 
-// classify decides whether a line is retried, which it is if its failure may end within the retry time. It also tracks the outages
-// of countries.
+// classify marks a line for retry if its failure may end within the retry time. It also tracks which countries have an outage.
 func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	held := heldLine{ResolveLine: line, size: size, lastStatus: line.Status, retryAfter: retryAfterOf(line)}
 	c := b.client
@@ -171,8 +171,8 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	return held
 }
 
-// awaitedProvider returns a provider whose endpoint a resolver's record lacks because of an outage that may end within the retry
-// time. It returns "" if there is none.
+// awaitedProvider returns a provider whose endpoint is missing from r because of an outage that may end within the retry time. It
+// returns "" if there is none.
 func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	fresh := r.Proof != nil && !r.Proof.Stale
 	if fresh {
@@ -197,7 +197,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	return awaited
 }
 
-// failedCountry returns the country of a line with status 503. If the line names none, it is that of the identifier.
+// failedCountry returns the unreachable country that a 503 line names, or else the country of the line's identifier.
 func failedCountry(line wire.ResolveLine) registry.Country {
 	if line.Problem != nil && line.Problem.Country != "" {
 		return line.Problem.Country
@@ -215,10 +215,10 @@ func retryAfterOf(line wire.ResolveLine) time.Duration {
 	return line.Problem.Err().RetryAfter
 }
 
-// unanswered returns the identifiers to ask for next, and their indexes in b.ids.
+// unanswered returns the identifiers to request next, and their indexes in b.ids.
 //
-// Of the records that wait for an unreachable provider, it returns only the first, as a probe. A resolver counts each as a cache
-// miss, so asking for all of them in each round would use up the caller's rate limit.
+// If several records wait for the same unreachable provider, it returns only the first, as a probe. A resolver counts each of
+// them as a cache miss, so requesting all of them in each round would use up the caller's rate limit.
 func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	probed := map[registry.ID]bool{}
 	for i := b.delivered; i < len(b.ids); i++ {
@@ -237,7 +237,7 @@ func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	return ids, indexes
 }
 
-// ask makes one request for the unanswered identifiers. The context request may end before the caller's ctx.
+// ask sends one request for the identifiers that have no final result. The request context may end before the caller's ctx.
 func (b *resolveBatch) ask(ctx, request context.Context, nodes *turns) error {
 	ids, indexes := b.unanswered()
 	body, err := wire.Encode(ids)
@@ -276,12 +276,12 @@ func (b *resolveBatch) ask(ctx, request context.Context, nodes *turns) error {
 	return nil
 }
 
-// receive takes the answer for b.ids[index], and delivers all answers whose turn has come.
+// receive buffers the result for b.ids[index], and delivers all results that are now next in order.
 func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) error {
 	before := b.held[index]
 	delete(b.unreachable, before.awaits)
 
-	// A record that only lacks an endpoint is better than a temporary refusal.
+	// Keep an earlier record that only lacks an endpoint, rather than replace it with a temporary error.
 	isTemporary := line.Status == http.StatusTooManyRequests || line.Status == http.StatusServiceUnavailable
 	if before.awaits != "" && isTemporary {
 		line.ResolveLine = before.ResolveLine
@@ -318,8 +318,8 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 	return nil
 }
 
-// deliver passes the held answers to each, in order, up to the first that is missing. Unless lastTry is true, it also stops
-// at one that is retried.
+// deliver passes the buffered results to the callback, in order, and stops at the first missing one. Unless lastTry is true, it
+// also stops at a result that is being retried.
 func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	for {
 		line, ok := b.held[b.delivered]
@@ -339,10 +339,10 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	}
 }
 
-// pendingRefusal summarises the lines that are retried. Rate-limited lines set the wait if there are any, so that the long pauses of a
-// dead country do not use up their retry time.
+// pendingRefusal returns an error that summarises the lines being retried. If any are rate-limited, they determine its
+// RetryAfter, so that an unreachable country's long backoff does not use up their retry time.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
-	waits := map[int]time.Duration{} // the longest, by status
+	waits := map[int]time.Duration{} // the longest Retry-After, by status
 	for _, line := range b.held {
 		if line.retried {
 			waits[line.lastStatus] = max(waits[line.lastStatus], line.retryAfter)
@@ -357,8 +357,7 @@ func (b *resolveBatch) pendingRefusal() *registry.Error {
 		Detail: "batch: the server cannot reach the countries of some identifiers"}
 }
 
-// answers reports whether a line is about id. If id is not a valid identifier, the registry repeats only the
-// beginning of it.
+// isResultFor reports whether l is the result for id. If id is not a valid identifier, the registry echoes only a prefix of it.
 func answers(l wire.ResolveLine, id string) bool {
 	if l.ID == id {
 		return true

@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file keeps the retries of outages from using up the deadline of Resolve, which the other rows need too.
+// This file stops retries during a country's outage from using up Resolve's deadline, which the other identifiers need too.
 
-// outageDeadlines says when the retries end for each country that has been retried, and has not returned. So a country that stays
-// down gets its time only once, and one that has returned gets new time for its next outage.
+// outageDeadlines holds the retry deadline of each country that has been retried and is still down. A country that stays down
+// therefore gets its retry time only once, and a country that recovers gets new time for its next outage.
 type outageDeadlines map[registry.Country]time.Time
 
-// deadline returns when the retries end for a row that has just met an outage. It is zero if ctx has no deadline.
+// deadline returns the retry deadline for a line that has just failed because of an outage in country. It is zero if ctx has no
+// deadline.
 func (down outageDeadlines) deadline(ctx context.Context, country registry.Country) time.Time {
 	end, ok := ctx.Deadline()
 	if !ok {
@@ -25,7 +26,7 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 		return deadline
 	}
 
-	// Each country that is down halves the share again. So any number of them leave a quarter of the time.
+	// Each other country that is down halves the share again, so any number of outages leave a quarter of the time.
 	share := time.Until(end) / 2
 	for range down {
 		share /= 2
@@ -38,7 +39,7 @@ func (l heldLine) isTooLate(wait time.Duration) bool {
 	return !l.retryUntil.IsZero() && wait >= time.Until(l.retryUntil)
 }
 
-// beginOutageRetry notes the countries that the next request retries. It returns the last of their deadlines, or zero.
+// beginOutageRetry records the deadlines of the countries that the next request retries. It returns the latest deadline, or zero.
 func (b *resolveBatch) beginOutageRetry() (last time.Time) {
 	for _, line := range b.held {
 		if !line.retried {
@@ -54,7 +55,7 @@ func (b *resolveBatch) beginOutageRetry() (last time.Time) {
 	return last
 }
 
-// endOutageRetries makes the answers final whose outages have no time for a retry after this wait.
+// endOutageRetries stops retrying each line whose outage deadline would pass during wait.
 func (b *resolveBatch) endOutageRetries(wait time.Duration) {
 	for index, line := range b.held {
 		if line.isTooLate(wait) {

@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// limiter answers batches as a resolver with a rate limit does: a line is 429 until its identifier's time has come.
+// limiter is a fake rate-limited resolver. It returns 429 for an identifier until allowed[id] has elapsed.
 type limiter struct {
 	began   time.Time
 	allowed map[registry.ID]time.Duration
-	padding int // bytes that each line has in addition
+	padding int // extra bytes in each successful line
 
 	mu    sync.Mutex
 	asked []string // for each request, its time and its identifiers
@@ -45,7 +45,7 @@ func (l *limiter) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// statuses resolves ids, and returns the identifier and the status of each answer.
+// statuses resolves ids, and returns the identifier and the status of each result.
 func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string, err error) {
 	err = c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
 		got = append(got, fmt.Sprint(l.ID, " ", l.Status))
@@ -54,8 +54,8 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 	return got, err
 }
 
-// Resolve asks again for only the rate-limited identifiers, as long as the wait fits into Options.Retry. The server allows d
-// after 1 s and b after 40 s, and always says to wait 20 s. asked lists the time and identifiers of each request.
+// Resolve retries only the rate-limited identifiers, and only while the wait fits into Options.Retry. The server allows d after 1
+// s and b after 40 s, and always sends a retryAfter of 20 s. asked lists the time and identifiers of each request.
 func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -90,7 +90,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 	}
 }
 
-// The context ends during the wait for b. Answers are delivered in order, so c is held back and only a arrives.
+// The context ends during the wait for b. Results are delivered in order, so c is held back and only a arrives.
 func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -106,8 +106,8 @@ func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 	})
 }
 
-// Answers behind a rate-limited line are held back to keep their order, but only up to maxHeldBytes. The padded lines for
-// "x" use that up, so "last" is dropped and requested again.
+// Results behind a rate-limited line are buffered to keep their order, but only up to maxHeldBytes. The padded lines for "x" fill
+// the buffer, so "last" is dropped and requested again.
 func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 	})
 }
 
-// The passport "moved" lives in xa, which is down. The server allows one other lookup in each request.
+// The passport "moved" is in the country xa, which is down. The server's rate limit allows one other lookup per request.
 func TestDeadCountryLeavesRateLimitedLinesTheirRetries(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -154,8 +154,8 @@ func TestDeadCountryLeavesRateLimitedLinesTheirRetries(t *testing.T) {
 	})
 }
 
-// providerOutage answers batches as a resolver does whose passports all have one provider in an unreachable country. Each row costs
-// a cache miss until the outage ends, and rows beyond the budget get 429.
+// providerOutage is a fake resolver whose passports all use one provider in an unreachable country. Until the outage ends, each
+// lookup is a cache miss and uses one unit of budget. Once the budget is spent, lookups get 429.
 type providerOutage struct {
 	ends   time.Time
 	budget int
@@ -220,14 +220,15 @@ func TestResolveWaitsForProviderWithinRateLimit(t *testing.T) {
 	}
 }
 
-// The lines of a batch, with %q for the identifier.
+// Format strings for the lines of a batch response, with %q for the identifier.
 const (
 	foundLine       = `{"id":%q,"status":200}`
 	limitedLine     = `{"id":%q,"status":429,"problem":{"status":429,"retryAfter":1}}`
 	unavailableLine = `{"id":%q,"status":503,"problem":{"status":503,"country":"xa","retryAfter":1}}`
 )
 
-// scriptedBatches answers each identifier with the line that script returns at that time. For "", the response stalls.
+// scriptedBatches returns a handler that responds to each identifier with the line that script returns at that time. If script
+// returns "", the response stalls.
 func scriptedBatches(script func(id registry.ID, now time.Duration) string) http.HandlerFunc {
 	began := time.Now()
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -247,7 +248,8 @@ func scriptedBatches(script func(id registry.ID, now time.Duration) string) http
 	}
 }
 
-// The call has 20 s. The server answers "down" with first, and from 3 s on with later. It finds all other identifiers.
+// The deadline is 20 s. For the identifier "down", the server sends the line first during the first 3 s, and the line later after
+// that. All other identifiers are found.
 func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
 	t.Parallel()
 	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
@@ -292,7 +294,7 @@ func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
 	}
 }
 
-// The country of "down" never returns. The call ends after 20 s, by a deadline or a cancellation.
+// The country of the identifier "down" never recovers. The call ends after 20 s, by a deadline or a cancellation.
 func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -337,7 +339,7 @@ func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
 	}
 }
 
-// requestsOf returns a list that Resolve sends in one request for each of ids. Those are the last rows of their requests.
+// requestsOf returns a list that Resolve splits into one full request per element of ids. Each element comes last in its request.
 func requestsOf(ids ...registry.ID) (list []registry.ID) {
 	for _, id := range ids {
 		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)
@@ -349,13 +351,14 @@ func requestsOf(ids ...registry.ID) (list []registry.ID) {
 // unavailableIn is unavailableLine for any country.
 func unavailableIn(country string) string { return strings.Replace(unavailableLine, "xa", country, 1) }
 
-// The call has 70 s, and the caller works on its first request until 37 s have passed. The row "late" then meets an outage of 2 s.
+// The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
+// s outage.
 func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
-		country string        // of the row "early"
-		outage  time.Duration // of that row, from the start
+		country string        // country of the identifier "early"
+		outage  time.Duration // how long that country is down, from the start
 		failed  []string
 	}{
 		{"first outage", "xa", 0, nil},
@@ -395,7 +398,7 @@ func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
 	}
 }
 
-// Each request of the list has a row of a country that stays down. The call has 80 s.
+// Each request contains one identifier from a country that stays down. The deadline is 80 s.
 func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -425,7 +428,8 @@ func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
 	}
 }
 
-// One response takes 37 s of the call's 70 s. Its first row has met an outage too, which has ended long before its last row.
+// One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The first one's retry time is
+// over long before the last one arrives, and the last must still be retried.
 func TestResolveRetriesOutageLateInSlowResponse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -15,10 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover a registry that was restored from a backup. Each restore begins a new timeline, and a cursor
-// such as 7.3 means epoch 7, position 3.
+// These tests cover a registry that was restored from a backup. Each restore begins a new timeline, and a cursor such as 7.3
+// means timeline 7, position 3.
 
-// refuseCursor answers like a registry that was restored after it had given out the cursor.
+// refuseCursor responds like a registry that was restored after it issued the client's cursor.
 func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	err.Kind = registry.Conflict
 	err.Detail = "the registry was restored"
@@ -29,8 +29,8 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	_, _ = w.Write(body)
 }
 
-// serveRestoredEvents answers like a registry whose journal had the positions 0 to 3 in epoch 7, and was then
-// restored to 0 and 1.
+// serveRestoredEvents responds like a registry whose log had positions 0 to 3 in timeline 7, and was then restored from a backup
+// with only positions 0 and 1.
 func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	// These are the cursors that are still valid, each with the next position to send.
 	from := map[string]int{"": 0, "7.1": 2, "8.1": 2, "8.3": 4}
@@ -81,8 +81,8 @@ func TestEventsAfterARestore(t *testing.T) {
 	}
 }
 
-// A reader begins after a plain number, without an epoch, and receives no event. It still notices that
-// the registry was restored.
+// A reader starts from a cursor without a timeline number, and receives no event before the stream ends. It must still notice
+// that the registry was restored.
 func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt epoch, after the rollback
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt timeline, after the rollback
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
 			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))
@@ -153,7 +153,7 @@ func TestReadsAfterARestore(t *testing.T) {
 			t.Errorf("second read: got %v with min_index %q, want success without min_index", err, asked.Load())
 		}
 
-		// A live stream reports the lost write to Disconnected, and goes on.
+		// A live stream reports the lost write to Disconnected, and continues.
 		write()
 		stop := errors.New("enough")
 		var reported error

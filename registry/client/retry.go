@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The pauses between tries. They double, with jitter, so that many clients do not come back at once.
+// Bounds of the backoff between attempts. It doubles, with jitter, so that many clients do not retry at the same moment.
 const (
 	firstPause = 100 * time.Millisecond
 	lastPause  = 10 * time.Second
 )
 
-// retry calls try until it succeeds, fails with an error that trying again cannot help, or Options.Retry is
-// over. If a node is unavailable, it asks all others before it pauses.
+// retry calls try until it succeeds, fails with an error that is not retryable, or Options.Retry has elapsed. If a node is
+// unavailable, all other nodes are tried before the next backoff.
 func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 	policy := retry.Policy{For: c.options.Retry, First: firstPause, Max: lastPause, Jitter: true,
 		If: func(err error) (bool, time.Duration) { return passing(err), retryAfter(err) }}
@@ -31,7 +31,7 @@ func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 	})
 }
 
-// passing reports whether the same call may succeed later.
+// isRetryable reports whether the same call may succeed later.
 func passing(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, registry.Quota)
 }

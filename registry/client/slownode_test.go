@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// delayed answers each request after d.
+// delayed returns a handler that waits for d before it calls the given handler.
 func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -31,7 +31,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 
-	// A healthy node answers Forbidden, because that is a final answer for every method.
+	// A healthy node responds with Forbidden, because no method retries that error.
 	healthy := refuseWith(registry.Forbidden)
 	down := refuseWith(registry.Unavailable)
 	silent, slow := delayed(time.Hour, healthy), delayed(21*s, healthy)
@@ -50,7 +50,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	cases := map[string]struct {
 		nodes       [3]http.HandlerFunc
 		wantKind    registry.Kind
-		first, next time.Duration // of the first and the second call
+		first, next time.Duration // expected duration of the first and the second call
 	}{
 		"one is silent": {
 			nodes:    [3]http.HandlerFunc{silent, healthy, healthy},
@@ -67,7 +67,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 		"all are silent": {
 			nodes:    [3]http.HandlerFunc{silent, silent, silent},
 			wantKind: registry.Unavailable,
-			first:    34 * s, // the third node is asked after 4 s, and times out 30 s later
+			first:    34 * s, // the third node is tried after 4 s, and times out 30 s later
 			next:     34 * s,
 		},
 		"all are slow": {
@@ -116,8 +116,8 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	}
 }
 
-// The client stays with a slow node that shows signs of life, and leaves it after 2 seconds of silence. The country in the
-// answer tells which node gave it.
+// The client stays with a slow node that is making progress, and fails over once the node stalls for 2 seconds. The country in
+// the response identifies the node that sent it.
 func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -16,9 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// stream makes the request once and calls each with every line of the answer that is not empty. It gives up a
-// stream that is silent for longer than Options.Timeout. A live one may be silent for at least two
-// heartbeats.
+// stream makes the request once, and passes every non-empty response line to the callback. It aborts a stream that is idle for
+// longer than Options.Timeout. For a live stream, that timeout is at least two heartbeat intervals.
 func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each func(line []byte) error) error {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
@@ -44,7 +43,7 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	}
 	lines := bufio.NewReaderSize(res.Body, 64<<10)
 	next := func() ([]byte, error) {
-		timer := bound(timeout, giveUp) // the time that each takes does not count
+		timer := bound(timeout, giveUp) // time spent in the callback does not count as idle
 		defer timer.Stop()
 		return lines.ReadSlice('\n')
 	}
@@ -52,7 +51,7 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	return givenUp(ctx, r, err)
 }
 
-// openStream opens a stream that lasts until ctx ends. The end of try only stops the wait for its beginning.
+// openStream opens a stream that lasts until ctx ends. The context try limits only the wait for the response headers.
 func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	timer := bound(c.options.Timeout, giveUp)
@@ -71,8 +70,7 @@ func bound(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
 	return time.AfterFunc(d, func() { giveUp(stall.Error(d)) })
 }
 
-// eachLine calls each with every line of an answer that is not empty. next reads a line, or as much of it as
-// fits into the buffer.
+// eachLine passes every non-empty response line to the callback. next reads a line, or as much of it as fits into the buffer.
 func eachLine(r call, res *http.Response, next func() ([]byte, error), each func(line []byte) error) error {
 	var long []byte // the beginning of a line that is longer than the buffer
 	checked := false
@@ -116,8 +114,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 	}
 }
 
-// givenUp returns err. If the stream was given up because it was silent, it returns an error that says so
-// instead.
+// explainStall returns a timeout error if the stream was aborted for being idle. Otherwise it returns err.
 func givenUp(ctx context.Context, r call, err error) error {
 	if silent, ok := errors.AsType[stall.Error](context.Cause(ctx)); ok && err != nil {
 		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.Shown(r.base), silent)

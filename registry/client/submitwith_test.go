@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// If a proxy or a login page answers in place of the registry, the error says so, and hides the URL's password.
+// If a proxy or a login page responds in place of the registry, the error says so, and hides the URL's password.
 func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 	t.Parallel()
 	cases := []struct {

@@ -18,16 +18,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Witness is a client of one witness (C2SP tlog-witness). It follows no redirect, and checks no signature.
-// Give each call a context with a deadline.
+// Witness is a client for one witness (C2SP tlog-witness). It follows no redirects, and verifies no signatures. Give each call a
+// context with a deadline.
 type Witness struct {
-	URL       string // prefix of its addresses, without a slash at the end
+	URL       string // the witness's URL prefix, without a trailing slash
 	Transport http.RoundTripper
 }
 
-// Add asks for a cosignature, and returns the lines of the answer. The error is a wire.WitnessSize, or of
-// kind Unavailable if the witness does not answer, Unverifiable if it finds fault with the checkpoint, or
-// Forbidden for any other refusal. One of kind Unavailable has the witness's Retry-After.
+// Add requests a cosignature for a checkpoint, and returns the response's signature lines. The error is a wire.WitnessSize, or
+// has the kind Unavailable if the witness does not respond, Unverifiable if it finds the checkpoint invalid, or Forbidden for any
+// other rejection. An Unavailable error carries the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
 	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)
@@ -37,8 +37,8 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 	return body, err
 }
 
-// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if it shows none. That
-// page is optional, and servers say in many ways that they lack it. The error's kind is one of those of Add.
+// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if the witness serves none. That endpoint is
+// optional, and servers signal its absence in many ways. The error kinds are the same as for Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)
@@ -49,7 +49,7 @@ func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	return body, err
 }
 
-// ask returns an error for any status but 200.
+// request sends one request to the witness. It returns an error for any status other than 200.
 func (w Witness) ask(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
 	res, text, err := w.roundTrip(ctx, method, path, content)
 
@@ -80,7 +80,8 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	return res.StatusCode, string(text), refusal
 }
 
-// roundTrip makes one request, and reads its answer up to one byte more than a checkpoint may have.
+// roundTrip makes one request, and reads at most proof.MaxCheckpoint+1 bytes, so that the caller can detect an oversized
+// response.
 func (w Witness) roundTrip(ctx context.Context, method, path string, content []byte) (*http.Response, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, w.URL+path, bytes.NewReader(content))
 	if err != nil {

@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Result is the registry's answer to an operation or a statement.
+// Result is the registry's response to a submitted operation or statement.
 //
-// Known is true if the registry already had the object, so that nothing changed. Index is the Raft index from
-// which every node shows the object; this client's reads wait for that index. Tries is how often the request
-// was sent, and is set beside an error, too.
+// Known is true if the registry already had the object, so that nothing changed. Index is the Raft index at which the object
+// becomes visible on every node; this client's reads wait for that index. Tries is the number of times that the request was sent,
+// and is set even if the call returns an error.
 type Result struct {
 	wire.Submitted
 	Known bool        `json:"-"`
@@ -26,9 +26,9 @@ type Result struct {
 	Tries int         `json:"-"`
 }
 
-// Submit sends a signed object: an operation or a statement. Sending the same object again gives the same
-// result. The error's kind can be any of package registry. If any try may have stored the object, the error's
-// CauseCode is "outcome-unknown", whatever the last try's kind. Submitting again finds it out.
+// Submit sends a signed object: an operation or a statement. It is idempotent. The error may have any registry.Kind. If any
+// attempt may have stored the object, the error's CauseCode is "outcome-unknown", whatever the last attempt's kind. Submit the
+// object again to learn the outcome.
 func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 	how := wire.SubmissionOf(object)
 	return c.submit(ctx, post(how.Path, how.Type, object))
@@ -46,19 +46,19 @@ func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	return done, nil
 }
 
-// The size of one request of SubmitBatch. A registry takes larger ones. Small ones show progress, and little
-// has to be sent again after a failure.
+// Size limits for one SubmitBatch request. A registry accepts larger requests, but small ones show progress sooner, and leave
+// less to resend after a failure.
 const (
 	batchLines = 1000
 	batchBytes = 4 << 20
 )
 
-// SubmitBatch sends operations, many in one request, and calls each with every result, in their order.
-// Operations for one identifier apply in that order, too: if one fails, the later ones for the same
-// identifier fail as well. A refused operation is a result, not an error of the batch.
+// SubmitBatch sends operations in batches, and passes each result to the callback, in order. Operations for the same identifier
+// are applied in that order too: if one fails, the later ones for that identifier fail as well. A rejected operation is reported
+// as a result, not as an error of the batch.
 //
-// SubmitBatch ends at the first error of the connection, of each, or of a whole request. Operations that have
-// no result by then may or may not have been stored. They may be sent again.
+// SubmitBatch returns early if the connection, the callback or a whole request fails. Operations without a result may or may not
+// have been stored, and are safe to send again.
 func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], each func(wire.BatchLine) error) error {
 	var body []byte
 	lines := 0
@@ -67,7 +67,7 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 			return nil
 		}
 		err := c.sendBatch(ctx, body, lines, each)
-		body = nil // not reused: a request that was given up may still read it
+		body = nil // not reused: an abandoned request may still be reading it
 		lines = 0
 		return err
 	}
@@ -88,8 +88,7 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 	return flush()
 }
 
-// sendBatch makes one request. If it has to repeat the request, it leaves out the operations that have a
-// result.
+// sendBatch sends one batch. A retry leaves out the operations that already have a result.
 func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each func(wire.BatchLine) error) error {
 	answered := 0
 	r := post(wire.PathBatch, wire.TypeNDJSON, body)
@@ -109,7 +108,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			if answered > lines {
 				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry returned too many results", lines)
 			}
-			if result.Problem != nil && r.writes.mayBeTaken.Load() > 1 { // this try, and an earlier one
+			if result.Problem != nil && r.writes.mayBeTaken.Load() > 1 { // an earlier attempt, besides this one, may have stored it
 				result.Problem.Cause = string(cause.OutcomeUnknown)
 			}
 			if err := each(result); err != nil {
@@ -132,7 +131,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 	return r.writes.explain(err)
 }
 
-// stopped wraps an error of a caller's function, so that it is not taken for the registry's, and not retried.
+// stopped wraps an error from the caller's callback, so that it is not mistaken for a registry error and retried.
 type stopped struct{ error }
 
 func (s stopped) Error() string { return fmt.Sprintf("stopped: %v", s.error) }

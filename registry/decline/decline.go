@@ -14,7 +14,7 @@ import (
 
 const prefix = "declined at operation "
 
-// Reason returns the reason of a status that declines operation seq. The explanation is public, and may be empty.
+// Reason returns the reason text for a status statement that declines operation seq. The explanation is public, and may be empty.
 func Reason(seq uint64, explanation string) string {
 	reason := prefix + strconv.FormatUint(seq, 10)
 	if explanation != "" {
@@ -29,7 +29,8 @@ func Is(status registry.OrgStatus, reason string) bool {
 	return declined
 }
 
-// Explanation returns the operator's own words in a status's reason: the whole reason, unless the status is a decline.
+// Explanation returns the operator's free text from a status's reason. For a decline, that is the part after the operation
+// number. For any other status, it is the whole reason.
 func Explanation(status registry.OrgStatus, reason string) string {
 	if !Is(status, reason) {
 		return reason
@@ -39,7 +40,8 @@ func Explanation(status registry.OrgStatus, reason string) string {
 	return strings.TrimSpace(explanation)
 }
 
-// Reapplied reports whether a declined organisation has changed its record since. head is the seq of its newest operation.
+// Reapplied reports whether an organisation has changed its record since it was declined. head is the seq of its newest
+// operation.
 func Reapplied(status registry.OrgStatus, reason string, head uint64) bool {
 	seq, declined := parse(status, reason)
 	return declined && head > seq

@@ -1,7 +1,7 @@
-// Package dpv has the vocabulary in which strands say what kind of personal data they hold, and organisations
-// say what they want it for: the W3C Data Privacy Vocabulary 2.2.
+// Package dpv contains the W3C Data Privacy Vocabulary 2.2. Strands use its terms to state what kind of personal data they hold,
+// and organisations use them to state their purposes.
 //
-// The terms are compiled in, so that every node of every country judges a record alike. A new edition of the
+// The terms are compiled in, so that every node of every country validates a record in the same way. A new edition of the
 // vocabulary needs a new cluster version. data/README.md names the source and licence.
 package dpv
 
@@ -14,7 +14,7 @@ import (
 	"sync"
 )
 
-// The beginnings of the terms' IRIs.
+// The prefixes of the terms' IRIs.
 const (
 	PersonalDataPrefix = "https://w3id.org/dpv/pd#"
 	PurposePrefix      = "https://w3id.org/dpv#"
@@ -45,7 +45,7 @@ func PersonalData(iri string) (Term, bool) {
 	return t, ok
 }
 
-// Purpose looks up a purpose of processing by its exact IRI. Its Special is always false. Purpose is safe for
+// Purpose looks up a purpose of processing by its exact IRI. Special is always false for a purpose. Purpose is safe for
 // concurrent use.
 func Purpose(iri string) (Term, bool) {
 	t, ok := purposes()[iri]
@@ -57,8 +57,8 @@ func All() (classes, allPurposes []Term) {
 	return slices.Collect(maps.Values(personalData())), slices.Collect(maps.Values(purposes()))
 }
 
-// load reads the columns iri, label, broader (separated by ";") and, for personal data, special. The files
-// are compiled in. If one cannot be parsed, the build is wrong, and load panics at the first use.
+// load parses a CSV file with the columns iri, label, broader (separated by ";") and, for personal data, special. The files are
+// compiled in, so a parse error means a broken build, and load panics.
 func load(text string) map[string]Term {
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil {

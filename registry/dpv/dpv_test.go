@@ -82,8 +82,7 @@ func TestBundledTerms(t *testing.T) {
 	}
 }
 
-// TestFormatTerms compares the lists of terms in FORMAT.md, and the marks of special categories there, with
-// the vocabulary.
+// The term lists in FORMAT.md must match the vocabulary, including the asterisks on special categories.
 func TestFormatTerms(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../FORMAT.md")

@@ -16,11 +16,11 @@ import (
 // The reasons why an attestation is rejected, in addition to KeyGone and NotYours. Gates never return them.
 const (
 	AttestorInactive Reason = "attestor-inactive"
-	FalseLink        Reason = "false-link"   // the attestor did not sign it
+	FalseLink        Reason = "false-link"   // the attestor did not sign the attestation
 	LinkExpired      Reason = "link-expired" // expired, or not yet valid
 )
 
-// The type and the limits of an attestation.
+// The JWT type and the limits of an attestation.
 const (
 	TypAttestation     = "dc+sd-jwt" // SD-JWT VC
 	MaxAttestation     = 4 << 10     // bytes, with its disclosures
@@ -45,7 +45,7 @@ type Attestation struct {
 	Attested
 	KeyID       string // the attestor's signing key, according to the header
 	message     jws.Message
-	disclosures map[string]string // by claim
+	disclosures map[string]string // by claim name
 }
 
 type attestationPayload struct {
@@ -63,8 +63,8 @@ func digestOf(disclosure string) registry.Digest {
 	return registry.DigestOf(sha256.Sum256([]byte(disclosure)))
 }
 
-// Sign returns the attestation, with a disclosure for each claim. It sets Iss. by must be one of the attestor's
-// signing keys. It returns the same errors as ParseAttestation.
+// Sign signs the statement and returns it as an Attestation, with a disclosure for each claim. It sets Iss from the signer, which
+// must use one of the attestor's signing keys. It returns the same errors as ParseAttestation.
 func (a Attested) Sign(by Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
@@ -158,7 +158,7 @@ func (p *attestationPayload) check() error {
 	return err
 }
 
-// disclose adds the claim of a disclosure.
+// disclose parses a disclosure, and adds its claim to a.
 func (a *Attestation) disclose(text string) error {
 	var parts []any
 	plain, err := jws.DecodeBase64(text)

@@ -45,7 +45,7 @@ func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(reg
 // ActiveAttestor reports whether the party is proved to be an active, accredited attestor.
 func (p *Party) ActiveAttestor() bool { return p.Unproved == nil && p.active(registry.RoleAttestor) }
 
-// Lists reports whether the party lists a key for a use, and has not retired it.
+// Lists reports whether the party's record lists key for the given use, and the key is not retired.
 func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
 	k, ok := p.key(key, use)
 	return ok && k.Retired == nil
@@ -63,14 +63,14 @@ func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
 	return registry.Key{}, false
 }
 
-// Strand holds the fields that Check needs from a disclosure that the holder has shown to the gate.
+// Strand holds the fields that Check needs from a strand's disclosure, which the holder has sent to the gate.
 type Strand struct {
 	Digest registry.Digest
 	Public bool
 	Class  []string
 }
 
-// In reports whether a passport's record has the strand. record may be nil.
+// In reports whether a passport's record lists the strand. record may be nil.
 func (s Strand) In(record *registry.Record) bool {
 	return record != nil && slices.Contains(record.Strands, s.Digest)
 }
@@ -80,7 +80,7 @@ type Deposit struct {
 	Time int64
 	Key  jws.Multikey // the key that signed the grant
 
-	Stopped   Reason      // Revoked, Replaced, Expired, StrandGone or Paused; empty for a live grant
+	Stopped   Reason      // why the grant is inactive: Revoked, Replaced, Expired, StrandGone or Paused; empty if it is live
 	Provider  registry.ID // if Replaced: the successor's provider
 	Successor Name        // if Replaced: the successor's ID
 }
@@ -88,7 +88,7 @@ type Deposit struct {
 // Accesses records the accesses to one strand under one grant. Times are seconds since 1970.
 type Accesses struct {
 	Read   int64   // the start of the last read access
-	Recent []int64 // the starts of the last reads and appends, oldest first; at most the frequency limit's N
+	Recent []int64 // start times of the latest reads and appends, oldest first; at most Frequency.N of them
 }
 
 // Reading reports whether a read at this time is part of an access that has already started.
@@ -112,11 +112,11 @@ type Facts struct {
 	Now     time.Time
 	Deposit Deposit
 
-	// For a links-only grant, Path is empty, and Strands covers all of the holder's places at the vault.
+	// For a links-only grant, Path is empty, and Strands covers all of the holder's folders at the vault.
 	Path     string       // the strand's path
 	Action   Action       // empty for a deposit or a token request, which do not count as accesses
 	TokenKey jws.Multikey // the company's key that obtained the token; empty for a deposit and for an open grant
-	Strands  []Strand     // all disclosures of the place at Path; none if the place is gone
+	Strands  []Strand     // all disclosures for the folder at Path; none if the folder is gone
 	Accesses Accesses
 
 	Provider, Grantee, Holder Party // an open grant needs no Grantee

@@ -14,9 +14,9 @@ import (
 // LinkKind is the kind of identity that an attestor confirms.
 type LinkKind string
 
-// The kinds. apps/FORMAT.md lists their claims.
+// The kinds of identity link. apps/FORMAT.md lists their claims.
 const (
-	LinkPassport  LinkKind = "passport" // a state's passport or identity card
+	LinkPassport  LinkKind = "passport" // a government-issued passport or identity card
 	LinkMobile    LinkKind = "mobile"
 	LinkBroadband LinkKind = "broadband"
 	LinkBank      LinkKind = "bank"
@@ -34,7 +34,7 @@ var linkKinds = map[LinkKind]struct {
 	LinkBank:      {"bank account", []string{"name", "iban"}},
 }
 
-// ParseLinkKind parses a kind, given by name or by its vct. The error's kind is Invalid.
+// ParseLinkKind parses a kind of identity link, given by name or by its vct (credential type). The error's kind is Invalid.
 func ParseLinkKind(s string) (LinkKind, error) {
 	k := LinkKind(strings.TrimPrefix(s, vctPrefix))
 	if _, ok := linkKinds[k]; !ok {
@@ -43,7 +43,7 @@ func ParseLinkKind(s string) (LinkKind, error) {
 	return k, nil
 }
 
-// kindOf parses the vct of a JWT. Unlike ParseLinkKind, it requires the prefix.
+// kindOf parses a JWT's vct claim. Unlike ParseLinkKind, it requires vctPrefix.
 func kindOf(vct string) (LinkKind, error) {
 	k, err := ParseLinkKind(vct)
 	if err != nil || k.VCT() != vct {
@@ -54,7 +54,7 @@ func kindOf(vct string) (LinkKind, error) {
 	return k, nil
 }
 
-// VCT returns the kind's name as it appears in JWTs.
+// VCT returns the kind's credential type, as it appears in a JWT's vct claim.
 func (k LinkKind) VCT() string { return vctPrefix + string(k) }
 
 // Claims returns the names of the claims that the kind may have.
@@ -67,9 +67,8 @@ func (k LinkKind) checkName(claim string) error {
 	return nil
 }
 
-// CheckClaim checks that the kind has the claim, and that the value has the claim's format. A value is a
-// string, a bool, or for an address a map[string]any of strings. The error's kind is Invalid, and its message
-// never includes the value.
+// CheckClaim checks that this kind of link allows the claim, and that the value has the claim's format. A value is a string, a
+// bool, or for an address a map[string]any of strings. The error's kind is Invalid, and its message never includes the value.
 func (k LinkKind) CheckClaim(claim string, value any) error {
 	if err := k.checkName(claim); err != nil {
 		return err

@@ -37,7 +37,7 @@ const (
 	ClassChanged     Reason = "class-changed"
 	TooFrequent      Reason = "frequency" // see Error.RetryAfter
 
-	NotYours Reason = "not-yours" // the grant or the place belongs to another passport or provider
+	NotYours Reason = "not-yours" // the grant or the folder belongs to another passport or provider
 )
 
 func (r Reason) Error() string { return string(r) }
@@ -64,11 +64,11 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the reason, for errors.Is.
 func (e *Error) Unwrap() error { return e.Reason }
 
-// CauseCode returns a stable code that says why the request has failed, such as "disk-full", or "". The list of codes is open,
-// and a missing code promises nothing.
+// CauseCode returns a stable code for why the request failed, such as "disk-full", or "" if there is none. New codes may be
+// added, and the absence of a code implies nothing.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
-// As lets this module find the code in Cause. It does not match anything else.
+// As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.
 func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
 
 // Errorf returns an *Error with this reason.

@@ -52,7 +52,7 @@ func recordOf(s grant.Signer, use registry.Use) *registry.Record {
 	return &registry.Record{Keys: []registry.Key{{ID: s.KeyID, Key: s.Key.Public().Multikey(), Use: []registry.Use{use}}}}
 }
 
-// shopParty returns the shop as the registry knows it: accredited to use purchases for up to 90 days.
+// shopParty returns the shop's registry data. The shop is accredited to use purchase data for up to 90 days.
 func shopParty() grant.Party {
 	r := recordOf(shop, registry.UseSign)
 	r.Roles = []registry.Role{registry.RoleRecipient}
@@ -66,7 +66,7 @@ func shopParty() grant.Party {
 	}
 }
 
-// exampleAsk returns the terms that the shop asks for.
+// exampleAsk returns the terms that the shop requests.
 func exampleAsk() grant.Ask {
 	return grant.Ask{
 		Life:        90,
@@ -112,7 +112,7 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 	return all
 }
 
-// TestFormatVectors makes the vectors of apps/FORMAT.md again. Ed25519 signs the same text in the same way.
+// TestFormatVectors regenerates the test vectors in apps/FORMAT.md and compares them. Ed25519 signatures are deterministic.
 func TestFormatVectors(t *testing.T) {
 	documented := map[string]string{}
 	format := string(must(os.ReadFile("../../apps/FORMAT.md")))

@@ -44,7 +44,7 @@ func FuzzGrant(f *testing.F) {
 	})
 }
 
-// A request that parses has a plain description, and its approval gives a grant that answers it. Only the seed passes Check.
+// A request that parses has a plain description, and approving it produces a matching grant. Only the seed passes Check.
 func FuzzRequest(f *testing.F) {
 	fuzzParts(f, exampleRequest().Text(), func(t *testing.T, text string) {
 		r, err := grant.ParseLink("https://wallet.example/#request=" + text)

@@ -12,8 +12,7 @@ import (
 // Anyone takes the place of the company's ID in an open grant.
 const Anyone registry.ID = "anyone"
 
-// Grantee is the company that receives a grant. Selling the company raises its epoch, so the buyer
-// inherits no permissions.
+// Grantee is the company that receives a grant. Selling the company raises its epoch, so the buyer inherits no grants.
 type Grantee struct {
 	ID    registry.ID `json:"id"`
 	Epoch uint64      `json:"epoch,omitzero"` // 0 for Anyone
@@ -43,11 +42,11 @@ type Grant struct {
 	message jws.Message
 }
 
-// Open reports whether anyone may read under the grant.
+// Open reports whether this is an open grant, which lets anyone read.
 func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 
-// Sign returns the grant. It sets V and Iss, and Jti if that is empty. by must be one of the passport's grant
-// keys. It returns the same errors as Parse.
+// Sign signs the content and returns the grant. It sets V and Iss, and Jti if that is empty. The signer must use one of the
+// passport's grant keys. It returns the same errors as Parse.
 func (c Content) Sign(by Signer) (*Grant, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -106,7 +105,8 @@ func (g *Grant) Successor(now time.Time) Content {
 	return c
 }
 
-// Succeeds checks that c is a successor of the grant with this ID and content. The error's kind is Invalid.
+// Succeeds checks that c is a valid successor of the grant whose ID is name and whose content is old. The error's kind is
+// Invalid.
 func (c *Content) Succeeds(name Name, old *Content) error {
 	moreShapes := old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes))
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The form of grants and assertions has its table in apps/gate/testdata.
+// The table of format test cases for grants and assertions is in apps/gate/testdata.
 
 // validFacts returns facts under which Check allows a read with the example grant.
 func validFacts() *grant.Facts {
@@ -37,8 +37,8 @@ func validFacts() *grant.Facts {
 	}
 }
 
-// TestCheckReportsReasonsInPriorityOrder adds one fault after the other, from the last reason to the first. Each must win over
-// all that are there already.
+// The test adds faults cumulatively, from the lowest-priority reason to the highest. Each new fault must take precedence over all
+// earlier ones.
 func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 	g := exampleGrant()
 	f := validFacts()
@@ -94,7 +94,7 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 		var all []time.Time
 		var lastRead time.Time
 
-		// The pauses, in seconds, lie around the boundaries of an hour and a day.
+		// The pauses, in seconds, are close to the one-hour and one-day boundaries.
 		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
 			f.Now = f.Now.Add(time.Duration(pause) * time.Second)
 			f.Action = rapid.SampledFrom(g.Actions).Draw(t, "action")
@@ -198,7 +198,7 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	payload := string(must(jws.DecodeBase64(strings.Split(exampleRequest().Text(), ".")[1])))
 
-	// Each case sets the header, or replaces old by new in the payload.
+	// Each case sets the header, or replaces old with new in the payload.
 	cases := []struct{ header, old, new, wantText string }{
 		// This one is valid: EdDSA is accepted as the algorithm's name, and other OAuth members are ignored.
 		{header: `"alg":"EdDSA","kid":"sign-1"`, old: `"state"`, new: `"scope":"openid","nbf":1.5,"state"`},
@@ -270,8 +270,8 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 	}
 }
 
-// A grant answers a request if it has its nonce, terms and company, and lasts no longer than asked. Each key is a part of
-// the expected error. The empty key is the valid case: a grant that ends a day earlier.
+// A grant matches a request if it has the same nonce, terms and company, and lasts no longer than requested. Each map key is a
+// substring of the expected error. The empty key is the valid case: a grant that ends a day earlier.
 func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	cases := map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
@@ -290,8 +290,8 @@ func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	}
 }
 
-// Receipts are numbered from 0, and each names the one before. Each key is a part of the one expected error, or empty for
-// none.
+// Receipts are numbered from 0, and each refers to its predecessor. Each map key is a substring of the single expected error, or
+// empty if none is expected.
 func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)

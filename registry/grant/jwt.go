@@ -24,7 +24,7 @@ type jwt struct {
 	signature []byte
 }
 
-// registered has the claims of RFC 7519. Times may have fractions.
+// registered holds the registered claims of RFC 7519. Times may be fractional.
 type registered struct {
 	Iss registry.ID `json:"iss"`
 	Aud audience    `json:"aud"`
@@ -46,7 +46,7 @@ func (a *audience) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-const lastTime = 1 << 36 // seconds; a larger value was given in milliseconds by mistake
+const lastTime = 1 << 36 // upper bound for timestamps in seconds; a larger value is probably in milliseconds
 
 // parseJWT decodes a JWT, and also decodes its payload into claims. It ignores unknown fields.
 func parseJWT(text string, claims any) (t jwt, _ error) {
@@ -80,7 +80,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 	return t, t.check()
 }
 
-// errNoKid says that only the kid is missing, which an assertion does not need.
+// errNoKid means that the JWT is well-formed but has no kid, which is allowed for an assertion.
 var errNoKid = invalid("header.kid is missing: expected the id of the signing key")
 
 func (t *jwt) check() (err error) {

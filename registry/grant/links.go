@@ -8,14 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The types of the authorization details that ask for links.
+// The authorization_details types that request identity links.
 const (
 	LinkDetailType    = "urn:dcann:link"
 	purposeDetailType = "urn:dcann:purpose" // replaces DetailType in a links-only request
 )
 
-// LinkAsk requests one identity link. Without claims, the company learns only that an attestor knows
-// the holder. The company's accredited use must include the data class of each claim.
+// LinkAsk is a company's request for one identity link. Without claims, the company learns only that an attestor has confirmed
+// the holder's identity. The company's accredited use must include the data class of each claim.
 type LinkAsk struct {
 	Kind      LinkKind  `json:"kind"`
 	Claims    []string  `json:"claims,omitempty"`   // claims that the holder must disclose
@@ -100,11 +100,11 @@ func (a Ask) LinksAlone() bool { return len(a.Links) > 0 && len(a.Actions) == 0 
 // LinksAlone reports whether the grant carries only identity links, and gives no access to strands.
 func (c *Content) LinksAlone() bool { return len(c.Links) > 0 && len(c.Paths) == 0 }
 
-// Classes returns the data classes that an accredited use must include: the permission's, plus those of the
+// Classes returns the data classes that an accredited use must include for this request: those in Class, plus those of the
 // requested claims.
 func (a Ask) Classes() []string { return slices.Clone(a.needs().Class) }
 
-// needs returns the permission that an accredited use must cover.
+// needs returns the Permission that the company's accredited use must cover, including the classes of the requested claims.
 func (a Ask) needs() Permission {
 	p := a.Permission
 	for _, l := range a.Links {
@@ -156,8 +156,8 @@ func (c *Content) checkLinks() error {
 	return nil
 }
 
-// Answers checks that the grant carries exactly the requested links, and discloses no other claims. It does not
-// verify the links. The error's kind is Invalid.
+// Answers checks that the grant carries exactly the requested identity links, and discloses no other claims. It does not verify
+// the links. The error's kind is Invalid.
 func (c *Content) Answers(asked []LinkAsk) error {
 	shown, err := Ask{Links: asked}.LinksIn(c)
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *Content) Answers(asked []LinkAsk) error {
 	return nil
 }
 
-// sentence tells the holder what the company will see of a link.
+// sentence returns the text that tells the holder which details of an identity link the company will see.
 func (l LinkAsk) sentence() string {
 	labels := func(claims []string) string {
 		var all []string

@@ -32,7 +32,7 @@ func bankClaims() grant.Attested {
 	}
 }
 
-// bankParty returns the bank as the registry knows it.
+// bankParty returns the bank's registry data.
 func bankParty() grant.Party {
 	return grant.Party{
 		Record:    &registry.Record{Roles: []registry.Role{registry.RoleAttestor}},
@@ -41,8 +41,8 @@ func bankParty() grant.Party {
 	}
 }
 
-// An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims'
-// disclosures. The cases map a malformed text to a part of its error.
+// An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims' disclosures.
+// The cases map a malformed attestation to a substring of its error.
 func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
@@ -50,7 +50,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, bankClaims())
 	}
 
-	// bare has no disclosures. own and foreign disclose the IBAN of this attestation and of another.
+	// bare has no disclosures. own is this attestation's IBAN disclosure, and foreign is another attestation's.
 	bare := a.Show()
 	own := strings.TrimPrefix(a.Show("iban"), bare)
 	foreign := strings.TrimPrefix(other.Show("iban"), other.Show())
@@ -132,8 +132,8 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 	}
 }
 
-// An attestation holds for its 90 days, if an active attestor signed it with a key that was valid then. A later retirement
-// of the key does no harm, but a theft does. A case without want is valid.
+// An attestation is valid for its 90 days if an active attestor signed it with a key that was valid at the time. It stays valid
+// if the key is retired later, but not if the key is declared stolen. Cases without want are valid.
 func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	hour := registry.MillisOf(now.Add(time.Hour))
@@ -175,7 +175,7 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 	}
 }
 
-// linkOnlyAsk returns terms that ask only for a bank link, and for no data in a vault.
+// linkOnlyAsk returns terms that request only a bank identity link, and no vault data.
 func linkOnlyAsk() grant.Ask {
 	a := exampleAsk()
 	a.Permission = grant.Permission{Purpose: purpose}
@@ -200,7 +200,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 			r.Words().Enforced[0], "only: IBAN; if you agree, also: name")
 	}
 
-	// The company must be accredited for the data classes of both claims, also the optional one.
+	// The company must be accredited for the data classes of both claims, including the optional one.
 	accredited.Uses[0].Max.Frequency = registry.Frequency{N: 1, Per: 30}
 	for i, class := range []string{"BankAccount", "Name"} {
 		accredited.Uses[0].Class = append(accredited.Uses[0].Class, "https://w3id.org/dpv/pd#"+class)
@@ -213,7 +213,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		}
 	}
 
-	// Each edit makes the request malformed. Its key is a part of the error.
+	// Each edit makes the request malformed. Its map key is a substring of the expected error.
 	cases := map[string]func(*grant.Ask){
 		"kind bank is asked for twice": func(a *grant.Ask) { a.Links = append(a.Links, a.Links[0]) },
 		"iban is asked for twice":      func(a *grant.Ask) { a.Links[0].Optional = []string{"iban"} },

@@ -15,21 +15,21 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// The fixed values and the limits of offers.
+// The JWT type, well-known path and limits of offers.
 const (
 	TypOffer   = "dcann-offer+jwt"
 	PathOffers = "/.well-known/dcann-offers" // on the company's accredited domain
 
 	MaxOfferLife = 30 * 24 * time.Hour
 	MaxTitle     = 100       // characters
-	MaxOffers    = 20        // of one company
-	MaxOfferFile = 256 << 10 // bytes at PathOffers
+	MaxOffers    = 20        // offers per company
+	MaxOfferFile = 256 << 10 // maximum size of the file at PathOffers, in bytes
 )
 
 // Listing is a company's public offer, before it is signed. State and Nonce in its Ask must be empty.
 type Listing struct {
 	Ask
-	ID    string   // a label, such as "city-bike". A renewed offer keeps it
+	ID    string   // a label, such as "city-bike", which stays the same when the offer is renewed
 	Title string   // the company's own text: never show it as markup, or as the company's name
 	Tags  []string // 1 to registry.MaxTags tags, in the same format as a strand's
 }
@@ -55,8 +55,8 @@ type offerClaims struct {
 	Details     []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign returns the offer, valid from now for the given duration. by must be one of the company's signing keys. It
-// returns the same errors as ParseOffer.
+// Sign signs the listing and returns the offer, valid from now for the given duration. The signer must use one of the company's
+// signing keys. It returns the same errors as ParseOffer.
 func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
 		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
@@ -185,7 +185,7 @@ func (c *Content) OfferID() string {
 	return ""
 }
 
-// AcceptedBy checks that a grant accepts this offer, with its terms. The error's kind is Invalid.
+// AcceptedBy checks that the grant g was given in response to this offer, and matches its terms. The error's kind is Invalid.
 func (o *Offer) AcceptedBy(g *Content) error {
 	if g.OfferID() != o.ID {
 		return invalid("the grant was not given in response to the offer %s", o.ID)
@@ -203,7 +203,7 @@ func OffersURL(domain string) string {
 	return "https://" + domain + PathOffers
 }
 
-// OfferLine is a line of the file at PathOffers.
+// OfferLine is the result of checking one line of a company's offers file (see PathOffers).
 type OfferLine struct {
 	Number int    // starts at 1
 	Offer  *Offer // nil if the line is malformed

@@ -26,13 +26,13 @@ func payloadOf(text string) string {
 	return string(must(jws.DecodeBase64(strings.Split(text, ".")[1])))
 }
 
-// offerWith signs the example offer again, with a change in its payload.
+// offerWith signs the example offer again, after replacing old with new in its payload.
 func offerWith(by grant.Signer, typ, old, new string) string {
 	payload := strings.Replace(payloadOf(exampleOffer().Text()), old, new, 1)
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()
 }
 
-// apps/FORMAT.md must show the payload and signature that the code makes for the example offer.
+// apps/FORMAT.md must show the payload and signature that the code produces for the example offer.
 func TestOfferVector(t *testing.T) {
 	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
 		payloadOf(exampleOffer().Text()), strings.Split(exampleOffer().Text(), ".")[2])
@@ -41,7 +41,8 @@ func TestOfferVector(t *testing.T) {
 	}
 }
 
-// A company signs offers, requests and assertions with one key. The header's typ must keep one from passing as another.
+// A company signs offers, requests and assertions with the same key. The typ header must prevent one kind from being accepted as
+// another.
 func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	const issuer = "https://vault.example/"
 	assertion := must(grant.Assert(shop, issuer, now))
@@ -65,8 +66,8 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	}
 }
 
-// CheckOffers judges each line of a company's file of offers. The cases change the example offer, whose company is
-// accredited for purchases for up to 90 days. offerWith with two empty strings leaves the payload as it is.
+// CheckOffers validates each line of a company's offers file. The cases modify the example offer, whose company is accredited to
+// use purchase data for up to 90 days. offerWith with two empty strings leaves the payload unchanged.
 func TestCheckOffersReportsBadOffers(t *testing.T) {
 	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
 	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}
@@ -112,7 +113,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		t.Errorf("offer of a suspended company: got %v, want %v", err, grant.GranteeInactive)
 	}
 
-	// A repeated id is refused, and reading stops with an error after 20 offers.
+	// A repeated offer ID is rejected, and reading stops with an error after 20 offers.
 	lines := grant.CheckOffers([]byte(strings.Repeat(exampleOffer().Text()+"\n", 30)), shop.ID, shopParty(), now)
 	switch {
 	case len(lines) != 21:
@@ -126,7 +127,8 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 	}
 }
 
-// A wallet turns an offer into a request with a new nonce. Only a grant for such a request, on the same terms, accepts it.
+// A wallet turns an offer into a request with a new nonce. AcceptedBy succeeds only for a grant that approves such a request on
+// the same terms.
 func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	o := exampleOffer()
 	r := o.Request()

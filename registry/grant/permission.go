@@ -29,12 +29,11 @@ const (
 	OnwardProcessors = "processors"
 )
 
-// Permission is what a request asks for and a grant gives. The gate enforces Actions, Class, Shapes, Since and
-// Frequency, which are all empty in a links-only permission. The other fields are the company's signed
-// promises.
+// Permission is the access that a company requests and a grant gives. The gate enforces Actions, Class, Shapes, Since and
+// Frequency, which are all empty in a links-only grant. The other fields are the company's signed promises.
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
-	Class         []string           `json:"class,omitempty"`  // DPV personal data
+	Class         []string           `json:"class,omitempty"`  // DPV classes of personal data
 	Purpose       string             `json:"purpose,omitzero"` // a DPV purpose; none in an open grant
 	Frequency     registry.Frequency `json:"frequency,omitzero"`
 	Retention     registry.Days      `json:"retention,omitzero"`
@@ -42,8 +41,8 @@ type Permission struct {
 	Terms         *Terms             `json:"terms,omitzero"`
 	Consideration *Consideration     `json:"consideration,omitzero"`
 
-	// Shapes limits the permission to files with records of these shapes: see Shows. Since is then the first
-	// month covered, such as "2026-01", or empty for all months.
+	// Shapes limits access to files with records of these shapes: see Shows. Since is then the first month covered, such as
+	// "2026-01", or empty for all months.
 	Shapes []string `json:"shapes,omitempty"`
 	Since  string   `json:"since,omitzero"`
 }
@@ -68,10 +67,10 @@ var (
 	currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
 )
 
-// Allows reports whether the permission has the action.
+// Allows reports whether p includes the action.
 func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a) }
 
-// Equal reports whether two permissions are equivalent. It ignores the order of actions, classes and shapes.
+// Equal reports whether p and o are equivalent. It ignores the order of actions, classes and shapes.
 func (p Permission) Equal(o Permission) bool {
 	for _, x := range []*Permission{&p, &o} {
 		x.Actions = slices.Sorted(slices.Values(x.Actions))
@@ -81,18 +80,18 @@ func (p Permission) Equal(o Permission) bool {
 	return reflect.DeepEqual(p, o)
 }
 
-// Covers reports whether a strand with these classes may be granted. The strand must have at least one
-// class, and the permission must include all of them.
+// Covers reports whether a strand with these classes may be granted. The strand must have at least one class, and p must include
+// all of them.
 func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
 
-// within reports whether one of the uses allows the permission for life seconds.
+// within reports whether one of the accredited uses allows p for a grant that lasts life seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {
 	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
 		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.beyond(u.Max, life) == ""
 	})
 }
 
-// beyond names the first bound that the permission exceeds, or returns "".
+// exceededBound describes the first bound in b that p exceeds, or returns "".
 func (p Permission) beyond(b *registry.Bounds, life int64) string {
 	switch {
 	case b == nil:
@@ -101,18 +100,18 @@ func (p Permission) beyond(b *registry.Bounds, life int64) string {
 		return "a life of at most " + b.Life.String()
 	case b.Retention != 0 && (p.Retention == 0 || p.Retention > b.Retention):
 		return "a retention of at most " + b.Retention.String()
-	case len(p.Actions) == 0: // a links-only permission has no accesses to limit
+	case len(p.Actions) == 0: // a links-only grant has no accesses to limit
 	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || mostIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
 		return "a frequency of at most " + b.Frequency.String()
 	}
 	return ""
 }
 
-// mostIn returns the most accesses that a frequency allows within a window. Comparing average rates would
-// be wrong: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
+// maxAccessesIn returns the maximum number of accesses that a frequency allows within a window. Comparing average rates would be
+// wrong: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
 func mostIn(f registry.Frequency, window registry.Days) int { return f.N * int((window+f.Per-1)/f.Per) }
 
-// notAccredited explains why within is false.
+// notAccredited returns an error that explains why none of the accredited uses allows p.
 func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, life int64) error {
 	for _, u := range uses {
 		if slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) {
@@ -134,7 +133,7 @@ func subset(some, all []string) bool {
 	return !slices.ContainsFunc(some, func(s string) bool { return !slices.Contains(all, s) })
 }
 
-// check validates the permission's format. open is true for an open grant.
+// check validates p's format. open is true for an open grant.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
 		return invalid("the permission's field 'actions' is empty: expected read, append or both")
@@ -166,7 +165,7 @@ func (p Permission) check(open bool) error {
 	return p.checkPromises(open)
 }
 
-// checkAlone validates the format of a links-only permission.
+// checkLinksOnly validates p's format for a links-only request or grant.
 func (p Permission) checkAlone() error {
 	hasAccess := p.Actions != nil || p.Class != nil || !p.Frequency.IsZero()
 	if hasAccess || p.Shapes != nil || p.Since != "" {

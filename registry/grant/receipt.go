@@ -10,7 +10,7 @@ import (
 // Event is the kind of event that a receipt records.
 type Event string
 
-// The events. A chain begins with EventGranted, and ends with EventRevoked or EventReplaced.
+// The receipt events. A grant's chain of receipts begins with EventGranted, and ends with EventRevoked or EventReplaced.
 const (
 	EventGranted  Event = "granted"
 	EventRead     Event = "read"
@@ -35,11 +35,11 @@ type ReceiptContent struct {
 	Prev  Name        `json:"prev,omitzero"` // the previous receipt's ID
 	Event Event       `json:"event"`
 
-	Path      string          `json:"path,omitzero"`      // read, appended: the strand
-	File      string          `json:"file,omitzero"`      // appended: the new file's name
-	S256      registry.Digest `json:"s256,omitzero"`      // appended: SHA-256 of its content
-	Provider  registry.ID     `json:"provider,omitzero"`  // replaced: where the successor is
-	Successor Name            `json:"successor,omitzero"` // replaced
+	Path      string          `json:"path,omitzero"`      // for read and appended: the strand's path
+	File      string          `json:"file,omitzero"`      // for appended: the new file's name
+	S256      registry.Digest `json:"s256,omitzero"`      // for appended: SHA-256 of the file's content
+	Provider  registry.ID     `json:"provider,omitzero"`  // for replaced: the successor grant's provider
+	Successor Name            `json:"successor,omitzero"` // for replaced: the successor grant's ID
 
 	Iat int64 `json:"iat"`
 }
@@ -52,8 +52,8 @@ type Receipt struct {
 	message jws.Message
 }
 
-// Sign returns the receipt. It sets V and Iss. by must be one of the provider's signing keys. The error's
-// kind is Invalid.
+// Sign signs the content and returns the receipt. It sets V and Iss. The signer must use one of the provider's signing keys. The
+// error's kind is Invalid.
 func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -184,7 +184,7 @@ func (c Chains) Add(r *Receipt) error {
 		return nil
 	}
 	if last != nil && last.Event.Ends() {
-		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate repeats the ending
+		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate may issue the final receipt again
 			return nil
 		}
 		return registry.Errorf(registry.Unverifiable,

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The fixed values of a request.
+// Constant claim values in a request JWT.
 const (
 	WalletAudience = "urn:dcann:wallet"
 	DetailType     = "urn:dcann:strand" // the type of an authorization detail (RFC 9396)
@@ -57,8 +57,8 @@ type requestClaims struct {
 	Details      []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign returns the request, valid from now for the given duration. by must be one of the company's signing
-// keys. It returns the same errors as ParseRequest.
+// Sign signs a as a request that is valid from now for the given duration. The signer must use one of the company's signing keys.
+// It returns the same errors as ParseRequest.
 func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
 	details, err := a.details()
 	if err != nil {
@@ -285,12 +285,13 @@ func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, li
 		Exp: now.Unix() + seconds(life), Paths: paths, Permission: r.Permission}
 }
 
-// Approved returns the URL that tells the company where its grant is. For a request with SignIn, use SignedIn.
+// Approved returns the redirect URL for an approved request, which gives the company the grant's provider and ID. For a request
+// with SignIn, use SignedIn.
 func (r *Request) Approved(g *Grant) string {
 	return r.back("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
 }
 
-// Denied returns the URL that tells the company that the holder declined.
+// Denied returns the redirect URL for a request that the holder declined.
 func (r *Request) Denied() string { return r.back("&error=access_denied") }
 
 func (r *Request) back(answer string) string {
@@ -298,14 +299,14 @@ func (r *Request) back(answer string) string {
 	if strings.Contains(r.RedirectURI, "?") {
 		separator = "&"
 	}
-	if r.State == "" { // an offer
+	if r.State == "" { // a request made from an offer has no state
 		return r.RedirectURI + separator + answer[1:]
 	}
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that a grant matches this company's request. It does not verify the grant's links. The error's
-// kind is Invalid.
+// AnsweredBy checks that the grant g matches the request that company made with a. It does not verify the grant's identity links.
+// The error's kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	a.Since = max(a.Since, g.Since) // the holder may choose a later month
 	switch {

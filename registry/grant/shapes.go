@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MaxShapes is the maximum number of shapes in a permission.
+// MaxShapes is the maximum length of Permission.Shapes.
 const MaxShapes = 16
 
 const monthForm = `[0-9]{4}-(?:0[1-9]|1[0-2])`
@@ -30,9 +30,9 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 	return m[1], m[2], m[3], true
 }
 
-// Shows reports whether the permission covers the named file in a strand. Without Shapes, it covers all files. With
-// Shapes, it covers their current files, and their monthly files from Since onwards. The name must match a form of
-// SplitFileName exactly.
+// Shows reports whether p covers the named file in a strand. Without Shapes, it covers all files. With Shapes, it covers those
+// shapes' current files, and their monthly files from Since onwards. The name must then match one of the forms of SplitFileName
+// exactly.
 func (p Permission) Shows(name string) bool {
 	if len(p.Shapes) == 0 {
 		return true

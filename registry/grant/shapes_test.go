@@ -40,14 +40,14 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 	}
 }
 
-// A grant may begin at a later month than was asked for, but not earlier; an empty month means no limit. It must have
-// exactly the shapes that were asked for, in any order.
+// A grant's Since may be later than requested, but not earlier; an empty Since means no limit. The grant must have exactly the
+// requested shapes, in any order.
 func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	cases := []struct {
 		askedSince, grantedSince string
-		shapes                   []string // of the grant
+		shapes                   []string // the grant's shapes
 		valid                    bool
 	}{
 		{askedSince: "2026-01", grantedSince: "2026-01", shapes: ask.Shapes, valid: true},
@@ -70,7 +70,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	}
 }
 
-// The description for the holder gains one sentence about shapes, beside the usual three. So does that of a grant to anyone.
+// Shapes add a fourth sentence to the description for the holder, for both a company's grant and an open grant.
 func TestWordsDescribeShapes(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content

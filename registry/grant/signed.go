@@ -72,7 +72,7 @@ func parseStrict(text, typ string, content any) (jws.Message, error) {
 	return m, nil
 }
 
-// keyIDIn returns the key's id in a kid of the form <iss>#<key id>.
+// keyIDIn returns the key ID from a kid of the form <iss>#<key id>.
 func keyIDIn(kid string, iss registry.ID) (string, error) {
 	if _, err := registry.ParseID(string(iss)); err != nil {
 		return "", invalid("iss: %v", err)
@@ -84,7 +84,7 @@ func keyIDIn(kid string, iss registry.ID) (string, error) {
 	return id, nil
 }
 
-// listed returns the key that a record lists for a use under this id. record may be nil.
+// lookupKey returns the key that a record lists under id, if the key has the given use. record may be nil.
 func listed(iss registry.ID, record *registry.Record, id string, use registry.Use) (registry.Key, jws.PublicKey, error) {
 	var key registry.Key
 	if record != nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The fixed values of a sign-in.
+// The JWT type, authorization detail type and maximum lifetime of a sign-in.
 const (
 	TypSignIn        = "dcann-signin+jwt"
-	SignInDetailType = "urn:dcann:signin" // the type of the authorization detail that asks for a sign-in
+	SignInDetailType = "urn:dcann:signin" // the authorization_details type that requests a sign-in
 	MaxSignInLife    = 5 * time.Minute
 )
 
@@ -45,7 +45,7 @@ type signInDetail struct {
 	Type string `json:"type"`
 }
 
-// takeSignIn sets SignIn if one of the details asks for it, and returns the others.
+// takeSignIn sets a.SignIn if one of the authorization details requests a sign-in, and returns the remaining details.
 func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ error) {
 	for i, text := range details {
 		var d signInDetail
@@ -62,13 +62,13 @@ func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ e
 	return others, nil
 }
 
-// SignInAlone reports whether the company requests only a sign-in, with no permission and no link.
+// SignInAlone reports whether the company requests only a sign-in, with no grant and no identity link.
 func (a Ask) SignInAlone() bool {
 	return a.SignIn && a.Life == 0 && len(a.Links) == 0 && a.Permission.Equal(Permission{})
 }
 
-// SignedIn returns the URL that signs the holder in at the company. by must be one of the passport's grant keys. g is
-// the grant that covers the request, or nil if only a sign-in was requested. It returns the same errors as
+// SignedIn returns the redirect URL that signs the holder in at the company. The signer must use one of the passport's grant
+// keys. g is the grant that covers the request, or nil if only a sign-in was requested. It returns the same errors as
 // ParseSignIn.
 func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
@@ -85,7 +85,7 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	return r.back(answer + "&signin=" + s.Text()), nil
 }
 
-// Sign returns the sign-in. It sets V and Iss. It returns the same errors as ParseSignIn.
+// Sign signs the content and returns the sign-in. It sets V and Iss. It returns the same errors as ParseSignIn.
 func (c SignInContent) Sign(by Signer) (*SignIn, error) {
 	c.V = 1
 	c.Iss = by.ID

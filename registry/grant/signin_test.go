@@ -46,7 +46,7 @@ func signInVectors() signInVectorFile {
 	return v
 }
 
-// merged returns the JSON of base with changes. A change to null removes the member.
+// merged returns base as JSON, with changes applied. A null value in changes removes the member.
 func merged(base, changes members) []byte {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)
@@ -58,7 +58,7 @@ func signedBy(by grant.Signer, typ string, payload []byte) string {
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, payload)).Compact()
 }
 
-// A request's authorization_details ask for a permission, for a sign-in alone, or for both. Each vector says which.
+// A request's authorization_details ask for a grant, for a sign-in alone, or for both. Each vector says which.
 func TestParseRequestRecognisesSignIn(t *testing.T) {
 	var claims members
 	if err := json.Unmarshal(must(jws.Parse([]byte(exampleRequest().Text()), grant.MaxText)).Payload(), &claims); err != nil {
@@ -110,8 +110,9 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		return p
 	}
 
-	// CoveredBy tells whether an existing grant already gives all that a request asks for. Each vector changes a base
-	// permission for both sides, and may add a requested bank link and the claims that the grant shows.
+	// CoveredBy checks whether an existing grant already gives everything that a request asks for. Each vector modifies a base
+	// Permission for the request and for the grant. It may also add a requested bank link, and the claims that the grant
+	// discloses.
 	for _, v := range vectors.Covers {
 		ask := grant.Ask{Permission: permission(v.Ask)}
 		g := grant.Content{Permission: permission(v.Grant)}
@@ -127,7 +128,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		}
 	}
 
-	// NearItsEnd depends on a grant's whole life and on the time left, both in seconds.
+	// NearItsEnd depends on a grant's total lifetime and on the time left, both in seconds.
 	for _, v := range vectors.Ends {
 		end := now.Unix() + v.Left
 		g := grant.Content{Iat: end - v.Life, Exp: end}
@@ -137,7 +138,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 	}
 }
 
-// No change of a sign-in's header or payload may verify under the original signature.
+// A sign-in with a modified header or payload must not verify under the original signature.
 func FuzzSignIn(f *testing.F) {
 	seed := must(grant.SignInContent{Aud: shop.ID, Nonce: "n", Iat: now.Unix(), Exp: now.Unix() + 60}.Sign(alice))
 	fuzzParts(f, seed.Text(), func(t *testing.T, text string) {

@@ -13,8 +13,8 @@ import (
 // Words describes a request or a grant to its holder in English sentences. They omit the company's name, so show the name
 // from the registry. The only company-supplied text in them is the URL of the terms and the names of shapes.
 type Words struct {
-	Enforced []string `json:"enforced"`           // by the vault
-	Promised []string `json:"promised,omitempty"` // by the company; no vault can enforce it
+	Enforced []string `json:"enforced"`           // terms that the vault enforces
+	Promised []string `json:"promised,omitempty"` // terms that the company promises, and no vault can enforce
 }
 
 // Words describes what the company requests.

@@ -6,16 +6,15 @@ import (
 	"errors"
 )
 
-// strictBase64 refuses padding, the standard alphabet and trailing bits that are not zero. It still skips
-// line ends, so appendBase64 looks for them first.
+// strictBase64 rejects padding, the standard alphabet and non-zero trailing bits. It still skips line breaks, so appendBase64
+// checks for them first.
 var strictBase64 = base64.RawURLEncoding.Strict()
 
 // EncodeBase64 returns b in base64url without padding (RFC 4648 section 5, RFC 7515).
 func EncodeBase64(b []byte) string { return strictBase64.EncodeToString(b) }
 
-// DecodeBase64 decodes base64url without padding. It accepts only what [EncodeBase64] returns: no padding, no
-// line ends, no other alphabet, and no trailing bits that are not zero. The empty text decodes to the empty
-// slice. The error's kind is Invalid.
+// DecodeBase64 decodes base64url without padding. It accepts only what [EncodeBase64] returns: no padding, no line breaks, no
+// other alphabet, and no non-zero trailing bits. Empty input decodes to an empty slice. The error's kind is Invalid.
 func DecodeBase64[T ~string | ~[]byte](s T) ([]byte, error) {
 	out, err := appendBase64(make([]byte, 0, strictBase64.DecodedLen(len(s))), []byte(s))
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// DecodeBase64 accepts only canonical base64url: no padding, no white space, and no unused bit that is set.
+// DecodeBase64 accepts only canonical base64url: no padding, no white space, and no non-zero trailing bits.
 func TestBase64(t *testing.T) {
 	t.Parallel()
 
@@ -23,7 +23,7 @@ func TestBase64(t *testing.T) {
 		}
 	}
 
-	// Malformed texts, each with a part of its error.
+	// Malformed inputs, each with a substring of the expected error.
 	cases := map[string]string{
 		"A":       "impossible length",
 		"AB":      "trailing bits",
@@ -52,7 +52,7 @@ func TestBase64(t *testing.T) {
 	}
 }
 
-// FuzzBase64 checks that any bytes survive a round trip, and that no two accepted texts decode to the same bytes.
+// FuzzBase64 checks that any bytes survive a round trip, and that no two accepted encodings decode to the same bytes.
 func FuzzBase64(f *testing.F) {
 	for _, s := range []string{"", "A", "AA", "AB", "AA==", "AA\n", "-_-_", "+/+/", "AAAA.AAAA"} {
 		f.Add(s)

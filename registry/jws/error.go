@@ -2,21 +2,21 @@ package jws
 
 import "fmt"
 
-// Kind says what sort of thing went wrong. It is an error itself, for errors.Is(err, jws.BadSignature). Its
-// values are the codes that the HTTP API returns.
+// Kind classifies an [Error]. It implements error, for errors.Is(err, jws.BadSignature). Its values are the codes that the HTTP
+// API returns.
 type Kind string
 
-// The kinds that this package returns.
+// The error kinds that this package returns.
 const (
 	Invalid      Kind = "invalid"       // not in the required form
 	TooLarge     Kind = "too-large"     // exceeds a limit in bytes; nothing else was checked
-	BadSignature Kind = "bad-signature" // the signature is not a valid one by this key
+	BadSignature Kind = "bad-signature" // the signature does not verify with this key
 )
 
 func (k Kind) Error() string { return string(k) }
 
-// Error is the type of all errors that the input causes. Msg says what was wrong, where, and what was
-// expected. It quotes at most a short piece of the input and never a secret.
+// Error is the type of all errors caused by bad input. Msg says what was wrong, where, and what was expected. It quotes at most a
+// short excerpt of the input, and never a secret.
 type Error struct {
 	Kind Kind
 	Msg  string
@@ -38,7 +38,7 @@ func badSignature(format string, args ...any) *Error {
 // maxQuoted is how many bytes of the input an error quotes: enough for a DID with a key's id.
 const maxQuoted = 120
 
-// quoted returns s in quotes, printable and shortened, for an error's message.
+// quoted returns s quoted, escaped and truncated, for use in an error message.
 func quoted(s string) string {
 	if len(s) > maxQuoted {
 		return fmt.Sprintf("%q…", s[:maxQuoted])

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// errors.Is and errors.As find the kind of a wrapped error. The text of a kind is its error code in the API.
+// errors.Is and errors.As find the kind of a wrapped error. A kind's string is its error code in the API.
 func TestErrorKind(t *testing.T) {
 	t.Parallel()
 	_, err := ParseName("x")

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Sign a message. Then check it, as its recipient does.
+// Sign a message, then parse and verify it as the receiver would.
 func Example() {
 	private, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
@@ -32,7 +32,7 @@ func Example() {
 
 	var payload struct {
 		V   int  `json:"v"`
-		Seq *int `json:"seq"` // 0 is legal and absence is not: a pointer
+		Seq *int `json:"seq"` // a pointer, to distinguish 0 from a missing member
 	}
 
 	if err := jws.DecodeJSON(received.Payload(), &payload); err != nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/multiformats/go-multicodec"
 )
 
-// FuzzParse checks that every message that is parsed encodes to the same bytes again, also after it was taken
-// apart and joined again.
+// FuzzParse checks that every accepted message re-encodes to the same bytes, both directly and through Parts and FromParts.
 func FuzzParse(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add([]byte(v.Compact))
@@ -62,8 +61,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzMultikey checks that the libraries of the multiformats project write every key that is parsed in the
-// same way.
+// FuzzMultikey checks that the multiformats libraries encode every accepted key to the same string.
 func FuzzMultikey(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add(v.Multikey)

@@ -11,31 +11,29 @@ import (
 	"strconv"
 )
 
-// MaxDepth is how deep objects and arrays may be nested for [DecodeJSON].
+// MaxDepth is the maximum nesting depth of objects and arrays that [DecodeJSON] accepts.
 const MaxDepth = 16
 
 var strictJSON = json.RejectUnknownMembers(true)
 
-// DecodeJSON decodes data into v, which points to a zero value. data must be one JSON text with nothing after
-// it. DecodeJSON refuses everything that two readers could understand differently (RFC 7493):
+// DecodeJSON decodes data into v, which points to a zero value. data must be one JSON text with nothing after it. DecodeJSON
+// rejects everything that two parsers could interpret differently (RFC 7493):
 //
-//   - bytes that are not UTF-8, and escapes of half a surrogate pair;
+//   - invalid UTF-8, and escapes of half a surrogate pair;
 //   - duplicate members, unknown members, and members that differ from a known one only by case;
 //   - null; a missing value must be left out instead;
 //   - numbers that are not written as integers (1.0, 1e3, -0), or do not fit v's type;
 //   - nesting deeper than [MaxDepth].
 //
-// If a member is absent, its field keeps its value. So the caller finds missing members by their zero value.
-// A field needs a pointer type if its member is required and may be zero. Member names are those of the json
-// tags.
+// An absent member leaves its field unchanged, so the caller detects missing members by their zero value. A field needs a pointer
+// type if its member is required and may be zero. Member names come from the json tags.
 //
-// Some Go types need care. In a value of type any, integers become float64 and may lose digits. An array [N]T
-// must have N elements. A []byte field reads padded standard base64, which DESIGN never uses: take a string
-// and [DecodeBase64]. Methods UnmarshalText and UnmarshalJSON are called as usual, and an *Error that they
-// return keeps its kind.
+// Some Go types need care. In a value of type any, integers become float64 and may lose digits. An array [N]T must have N
+// elements. A []byte field expects padded standard base64, which DESIGN never uses: use a string and [DecodeBase64].
+// UnmarshalText and UnmarshalJSON methods are called as usual, and an *Error that they return keeps its kind.
 //
-// The error's kind is Invalid, and its message names the place as a JSON pointer (RFC 6901). The caller must
-// limit the size of data. Time and memory are linear in it.
+// The error's kind is Invalid, and its message gives the location as a JSON pointer (RFC 6901). The caller must limit the size of
+// data. Time and memory are linear in that size.
 func DecodeJSON(data []byte, v any) error {
 	if at, what := scanJSON(data); what != "" {
 		return invalid("%s%s", pointerAt(data, at), what)
@@ -46,10 +44,9 @@ func DecodeJSON(data []byte, v any) error {
 	return nil
 }
 
-// scanJSON finds the first null, the first number that is not written as an integer, or the first value that
-// is nested too deep. It returns its offset and what is wrong, or "" if it finds nothing. It understands only
-// enough JSON to find the end of strings. That suffices, because json.Unmarshal refuses texts that are not
-// JSON.
+// scanJSON finds the first null, non-integer number or too deeply nested value. It returns the offset and a description of the
+// problem, or "" if there is none. It parses only enough JSON to skip strings. That suffices, because json.Unmarshal rejects
+// invalid JSON afterwards.
 func scanJSON(data []byte) (at int, what string) {
 	depth := 0
 	for i := 0; i < len(data); i++ {
@@ -92,7 +89,7 @@ func closingQuote(data []byte, open int) int {
 		i += n
 
 		escapes := 0
-		for data[i-1-escapes] == '\\' { // ends at the opening quote at the latest
+		for data[i-1-escapes] == '\\' { // the opening quote stops this loop
 			escapes++
 		}
 		if escapes%2 == 0 {
@@ -109,8 +106,8 @@ func numberByte(c byte) bool {
 	return '0' <= c && c <= '9'
 }
 
-// pointerAt returns the JSON pointer of the value at byte offset at, as the beginning of a message. Only
-// errors need it, so it may parse data again.
+// pointerAt returns the JSON pointer of the value at the given byte offset, as an error message prefix. It runs only for errors,
+// so parsing data again is acceptable.
 func pointerAt(data []byte, at int) string {
 	dec := jsontext.NewDecoder(bytes.NewReader(data))
 	for dec.InputOffset() <= int64(at) {
@@ -121,7 +118,7 @@ func pointerAt(data []byte, at int) string {
 	return place(dec.StackPointer())
 }
 
-// place returns p as the beginning of a message. It is empty for the whole text.
+// pointerPrefix formats p as an error message prefix. It returns "" for the root pointer.
 func place(p jsontext.Pointer) string {
 	if p == "" {
 		return ""
@@ -132,7 +129,7 @@ func place(p jsontext.Pointer) string {
 	return printable(string(p)) + ": "
 }
 
-// printable returns s as it is if that can be printed, and quoted otherwise.
+// printable returns s unchanged if it needs no escaping, and quoted otherwise.
 func printable(s string) string {
 	if q := strconv.Quote(s); q != `"`+s+`"` {
 		return q
@@ -180,7 +177,7 @@ func jsonError(err error) *Error {
 	return invalid("not JSON: %v", err)
 }
 
-// unknownMember has advice for the claims that some JWT libraries add without being asked.
+// unknownMember returns the error for an unknown member. It adds advice for exp and nbf, which some JWT libraries add by default.
 func unknownMember(p jsontext.Pointer) *Error {
 	if p == "/exp" || p == "/nbf" {
 		return invalid("%sunknown member: set your JWT library to add no %s (in .NET, SetDefaultTimesOnTokenCreation = false)",
@@ -203,7 +200,7 @@ func found(k jsontext.Kind) string {
 	return k.String()
 }
 
-// expected names the JSON form of a Go type.
+// expected describes the JSON value that a Go type requires, for an error message.
 func expected(t reflect.Type) string {
 	if t == nil {
 		return "another value"

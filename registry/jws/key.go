@@ -19,7 +19,7 @@ type Algorithm string
 
 // The signature algorithms. There are no others, and none is the default.
 const (
-	Ed25519 Algorithm = "Ed25519" // RFC 9864; the older name EdDSA is refused
+	Ed25519 Algorithm = "Ed25519" // RFC 9864; the older name EdDSA is rejected
 	ES256   Algorithm = "ES256"   // ECDSA on P-256 with SHA-256, RFC 7518
 )
 
@@ -34,7 +34,7 @@ const MaxMultikeyLen = 49
 // SignatureLen is the length in bytes of a signature of either algorithm.
 const SignatureLen = 64
 
-// The codecs as unsigned varints: 0xed (ed25519-pub) and 0x1200 (p256-pub).
+// The multicodec prefixes, as unsigned varints: 0xed (ed25519-pub) and 0x1200 (p256-pub).
 const (
 	codecEd25519 = "\xed\x01"
 	codecP256    = "\x80\x24"
@@ -44,8 +44,8 @@ const (
 // low.
 var halfOrder = new(big.Int).Rsh(elliptic.P256().Params().N, 1).FillBytes(make([]byte, 32))
 
-// PublicKey is a valid public key. [ParseMultikey] and [NewPublicKey] check a key before they return it. The
-// zero value is no key and verifies nothing. Compare keys by [PublicKey.Multikey].
+// PublicKey is a public key that [ParseMultikey] or [NewPublicKey] has validated. The zero value holds no key, and fails every
+// verification. Compare keys by [PublicKey.Multikey].
 type PublicKey struct {
 	text Multikey
 	alg  Algorithm
@@ -53,15 +53,15 @@ type PublicKey struct {
 	p256 *ecdsa.PublicKey
 }
 
-// Ed25519 returns a copy of an Ed25519 key, and nil for a key of another algorithm.
+// Ed25519 returns a copy of the key as an ed25519.PublicKey, or nil if the key uses another algorithm.
 func (k PublicKey) Ed25519() ed25519.PublicKey { return slices.Clone(k.ed) }
 
-// ParseMultikey parses a key and accepts only its canonical form. An Ed25519 key must be the canonical
-// encoding (y < p) of a point of the prime-order subgroup, so points of small or mixed order are refused. A
-// P-256 key must be the compressed encoding of a point of the curve. The error's kind is Invalid.
+// ParseMultikey parses a key and accepts only its canonical form. An Ed25519 key must be the canonical encoding (y < p) of a
+// point in the prime-order subgroup, so points of small or mixed order are rejected. A P-256 key must be the compressed encoding
+// of a point on the curve. The error's kind is Invalid.
 //
-// For Ed25519 it costs about a third of verifying a signature, and less for P-256 (BenchmarkParseMultikey).
-// So keep the result if you need the same key again.
+// Parsing an Ed25519 key costs about a third as much as verifying a signature, and a P-256 key less (BenchmarkParseMultikey). So
+// cache the result if you need the same key again.
 func ParseMultikey(s string) (PublicKey, error) {
 	if len(s) == 0 || len(s) > MaxMultikeyLen || s[0] != 'z' {
 		return PublicKey{}, invalid("key %s: expected a Multikey, z6Mk… or zDn…, of at most %d bytes", quoted(s), MaxMultikeyLen)
@@ -87,14 +87,14 @@ func ParseMultikey(s string) (PublicKey, error) {
 		return PublicKey{}, invalid("key %s: %v", quoted(s), err)
 	}
 
-	// Base58 texts of the same bytes can differ only in leading 1s. A 1 stands for a zero byte, and no codec
-	// begins with one. So s is the only spelling.
+	// s is canonical: base58 encodings of the same bytes can differ only in leading 1s. Each of those encodes a zero byte, and no
+	// codec begins with a zero byte.
 	k.text = Multikey(s)
 	return k, nil
 }
 
-// NewPublicKey converts an ed25519.PublicKey, or an *ecdsa.PublicKey on P-256. It makes the checks of
-// [ParseMultikey]. The error's kind is Invalid.
+// NewPublicKey converts an ed25519.PublicKey, or an *ecdsa.PublicKey on P-256. It validates the key as [ParseMultikey] does. The
+// error's kind is Invalid.
 func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 	var k PublicKey
 	var err error
@@ -150,8 +150,8 @@ func newEd25519(b []byte) (PublicKey, error) {
 	return PublicKey{alg: Ed25519, ed: bytes.Clone(b)}, nil
 }
 
-// belowFieldPrime reports whether y is below 2^255-19. b is y in little-endian bytes, with the sign of x in
-// the top bit. Encoding the point again would answer that too, but costs a field inversion.
+// belowFieldPrime reports whether y is below 2^255-19. b is y in little-endian bytes, with the sign of x in the top bit.
+// Re-encoding the point would also detect this, but costs a field inversion.
 func belowFieldPrime(b []byte) bool {
 	if b[31]&0x7f != 0x7f || b[0] < 0xed {
 		return true
@@ -226,7 +226,7 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 	return nil
 }
 
-// checkForm makes the checks of a signature that do not need the signed content.
+// checkForm runs the signature checks that do not need the signed content.
 func (k PublicKey) checkForm(sig []byte) error {
 	if k.IsZero() {
 		return badSignature("there is no key to verify the signature with")
@@ -234,7 +234,7 @@ func (k PublicKey) checkForm(sig []byte) error {
 	if len(sig) != SignatureLen {
 		return badSignature("the signature has %d bytes, expected %d", len(sig), SignatureLen)
 	}
-	// If s verifies, then n-s does too. Accepting both would let anyone make a second signature from a first.
+	// If s verifies, then n-s does too. Accepting both would make signatures malleable.
 	if k.alg == ES256 && bytes.Compare(sig[32:], halfOrder) > 0 {
 		return badSignature("the P-256 signature is not canonical: it has a high s value, " +
 			"which the signing software must replace with n-s (n is the curve's order)")

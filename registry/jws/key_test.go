@@ -18,7 +18,7 @@ import (
 	"github.com/multiformats/go-varint"
 )
 
-// encodeKey writes any bytes as a Multikey, with the libraries of the multiformats project.
+// encodeKey encodes arbitrary bytes as a Multikey, using the multiformats libraries.
 func encodeKey(tb testing.TB, base multibase.Encoding, codec multicodec.Code, key []byte) string {
 	tb.Helper()
 	s, err := multibase.Encode(base, append(varint.ToUvarint(uint64(codec)), key...))
@@ -37,7 +37,7 @@ func fromHex(tb testing.TB, s string) []byte {
 	return b
 }
 
-// wantError fails unless err is an *Error of the kind whose message holds part.
+// wantError fails the test unless err is an *Error of the given kind whose message contains part.
 func wantError(tb testing.TB, err error, kind Kind, part string) {
 	tb.Helper()
 	var e *Error
@@ -52,8 +52,8 @@ func wantError(tb testing.TB, err error, kind Kind, part string) {
 	}
 }
 
-// Published keys parse, and are written as the same text again. They come from RFC 8032 section 7.1, the test vectors of
-// did:key, and RFC 7515 appendix A.3.
+// Published keys parse, and re-encode to the same string. They come from RFC 8032 section 7.1, the did:key test vectors, and RFC
+// 7515 appendix A.3.
 func TestKnownMultikeys(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -118,7 +118,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	good := string(key.Public().Multikey())
 	b58 := multibase.Encoding(multibase.Base58BTC)
 
-	// Each case is a text and a part of the expected error.
+	// Each case is an input and a substring of the expected error.
 	cases := map[string]struct{ text, message string }{
 		"empty":                 {"", "Multikey"},
 		"z alone":               {"z", "base58btc"},
@@ -152,7 +152,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 		"P-256 hybrid":          {encodeKey(t, b58, multicodec.P256Pub, append([]byte{6}, compressed[1:]...)), "compressed"},
 		"P-256 prefix 4":        {encodeKey(t, b58, multicodec.P256Pub, append([]byte{4}, compressed[1:]...)), "compressed"},
 		"P-256 infinity":        {encodeKey(t, b58, multicodec.P256Pub, []byte{0}), "compressed"},
-		// No point has x = 1, because 1 - 3 + b is not a square. x = p is another spelling of x = 0.
+		// No point has x = 1, because 1 - 3 + b is not a square. x = p is a non-canonical encoding of x = 0.
 		"P-256 off the curve": {
 			encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, append(make([]byte, 31), 1)...)),
 			"not a point",
@@ -161,7 +161,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 			encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, elliptic.P256().Params().P.Bytes()...)),
 			"not a point",
 		},
-		// y = 2 has no point.
+		// No point has y = 2.
 		"Ed25519 off the curve": {encodeKey(t, b58, multicodec.Ed25519Pub, append([]byte{2}, make([]byte, 31)...)), "not a point"},
 	}
 
@@ -257,8 +257,7 @@ func TestEd25519Subgroup(t *testing.T) {
 		}
 	}
 
-	// Every y that is not below p = 2^255-19, with either sign of x. Some of these encodings decode to a
-	// point, but none is a valid key.
+	// Try every y ≥ p = 2^255-19, with either sign of x. Some of these encodings decode to a point, but none is a valid key.
 	points := 0
 	for low := 0xed; low <= 0xff; low++ {
 		for _, top := range []byte{0x7f, 0xff} {
@@ -278,7 +277,7 @@ func TestEd25519Subgroup(t *testing.T) {
 		t.Error("no non-canonical encoding decodes to a point, so the check was not exercised")
 	}
 
-	// x = 0 with a sign, at y = 1 and y = -1.
+	// Try x = 0 with the sign bit set, at y = 1 and y = -1.
 	one := append([]byte{1}, make([]byte, 31)...)
 	one[31] = 0x80
 	refused("minus zero at y = 1", one, "")
@@ -287,8 +286,8 @@ func TestEd25519Subgroup(t *testing.T) {
 	refused("minus zero at y = -1", minus, "")
 }
 
-// TestBelowFieldPrime checks belowFieldPrime for values close to the prime. An encoding is canonical if the
-// point encodes to the same bytes again.
+// The test checks belowFieldPrime for values close to the prime. As the reference, an encoding is canonical if its point
+// re-encodes to the same bytes.
 func TestBelowFieldPrime(t *testing.T) {
 	t.Parallel()
 	seen := map[bool]int{}
@@ -301,7 +300,7 @@ func TestBelowFieldPrime(t *testing.T) {
 				b[31] = top
 				p, err := new(edwards25519.Point).SetBytes(b)
 				if err != nil || p.Equal(new(edwards25519.Point).Negate(p)) == 1 {
-					continue // not a point; or x = 0, where the sign of x can make the encoding wrong too
+					continue // not a point; or x = 0, where the sign bit can also be non-canonical
 				}
 
 				canonical := bytes.Equal(p.Bytes(), b)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// compact joins the parts of a message. They may have a wrong form.
+// compact joins the parts of a message, without validating them.
 func compact(header, payload string, sig []byte) string {
 	return EncodeBase64([]byte(header)) + "." + EncodeBase64([]byte(payload)) + "." + EncodeBase64(sig)
 }
@@ -46,7 +46,7 @@ func TestRoundTrip(t *testing.T) {
 				t.Errorf("signing input and signature make %s, want %s", got, text)
 			}
 
-			// The message has a copy of the text, so it does not change with it.
+			// The message holds its own copy of the input, so overwriting the input does not affect it.
 			for i := range text {
 				text[i] = 'x'
 			}
@@ -78,19 +78,19 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	p := EncodeBase64(payload)
 	s := EncodeBase64(sig)
 
-	// The cases about padding and stray bits need a header whose last base64 character has unused bits.
+	// The padding and stray-bit cases need a header whose last base64 character has unused bits.
 	unalignedHeader := EncodeBase64(append(bytes.Clone(header), ' '))
 	for len(unalignedHeader)%4 == 0 {
 		unalignedHeader = EncodeBase64(append(bytes.Clone(header), "  "...))
 	}
 
-	stray := func(s string) string { // the last character's lowest bit, which is unused
+	stray := func(s string) string { // flips the last character's lowest bit, which is unused
 		const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 		i := strings.IndexByte(alphabet, s[len(s)-1])
 		return s[:len(s)-1] + alphabet[i^1:i^1+1]
 	}
 
-	// Each case is a text and a part of the expected error. "e30" is the base64url of {}.
+	// Each case is an input and a substring of the expected error. "e30" is the base64url of {}.
 	cases := map[string]struct{ text, message string }{
 		"nothing":              {"", "1 parts"},
 		"a word":               {"hello", "1 parts"},
@@ -145,7 +145,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	})
 }
 
-// A header must be strict JSON with exactly the members alg, kid and typ. Each case is a header and a part of its error.
+// A header must be strict JSON with exactly the members alg, kid and typ. Each case is a header and a substring of its error.
 func TestParseValidatesHeader(t *testing.T) {
 	t.Parallel()
 	sig := make([]byte, 64) // Parse does not verify the signature
@@ -227,8 +227,7 @@ func TestParseValidatesHeader(t *testing.T) {
 	}
 }
 
-// If any single character of a message is changed, the message is refused: its form or its signature is
-// wrong.
+// Changing any single character of a message makes either Parse or Verify fail.
 func TestEveryCharacterIsSigned(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {

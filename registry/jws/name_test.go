@@ -9,7 +9,7 @@ import (
 	"github.com/multiformats/go-multihash"
 )
 
-// libraryName writes a name with the libraries of the multiformats project.
+// libraryName computes a name with the multiformats libraries.
 func libraryName(tb testing.TB, code uint64, input []byte) string {
 	tb.Helper()
 	hash, err := multihash.Sum(input, code, -1)
@@ -27,7 +27,7 @@ func libraryName(tb testing.TB, code uint64, input []byte) string {
 // digest.
 func TestName(t *testing.T) {
 	t.Parallel()
-	// SHA-256 of "abc" (FIPS 180-2), written by python3's hashlib and base64.
+	// The SHA-256 of "abc" (FIPS 180-2), encoded with Python's hashlib and base64 modules.
 	if got, want := NameOf([]byte("abc")), "bciqlu6awx6hqdt7kifaubxs5vyrchmadmgrzmf32ts2bb73b6iablli"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -53,7 +53,7 @@ func TestName(t *testing.T) {
 	}
 }
 
-// A name has only one valid spelling. Each case is another text and a part of its error.
+// A name has only one valid encoding. Each case is an invalid name and a substring of its error.
 func TestParseNameRefusesMalformedNames(t *testing.T) {
 	t.Parallel()
 	good := NameOf([]byte("abc"))
@@ -105,8 +105,8 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 	}
 }
 
-// Of all values of the two bytes before the digest, only 0x12 0x20 makes a name. Others are multihashes too, of
-// another function or with a longer code.
+// The two bytes before the digest must be 0x12 0x20. Some other values also form valid multihashes, for another hash function or
+// with a longer code, and must be rejected.
 func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	t.Parallel()
 	for prefix := range 1 << 16 {
@@ -117,7 +117,7 @@ func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	}
 }
 
-// FuzzName checks that ParseName accepts the same names as the libraries of the multiformats project.
+// FuzzName checks that ParseName accepts the same names as the multiformats libraries.
 func FuzzName(f *testing.F) {
 	for _, s := range []string{"", "b", NameOf(nil), NameOf([]byte("abc")), strings.ToUpper(NameOf(nil)), NameOf(nil) + "\n"} {
 		f.Add(s)
@@ -133,8 +133,7 @@ func FuzzName(f *testing.F) {
 	})
 }
 
-// libraryAccepts reports whether a name stays the same when the libraries of the multiformats project decode
-// it and encode it again.
+// libraryAccepts reports whether s is a base32 SHA-256 multihash that survives a round trip through the multiformats libraries.
 func libraryAccepts(s string) bool {
 	base, raw, err := multibase.Decode(s)
 	if err != nil || base != multibase.Base32 {

@@ -8,14 +8,14 @@ import (
 	"slices"
 )
 
-// Normalize returns a compact JWS with its ES256 signature in the low form, the only one that [Message.Verify] accepts.
-// Most JWT libraries give the high form for half of their signatures. Both forms prove the same, and the message's name
-// does not change. The disclosures of an SD-JWT may follow the JWS.
+// Normalize returns a compact JWS with its ES256 signature in low-S form, the only form that [Message.Verify] accepts. Most JWT
+// libraries produce the high-S form for half of their signatures. Both forms are equivalent, and the message's name does not
+// change. The disclosures of an SD-JWT may follow the JWS.
 //
-// Call it on a text that comes from its signer, and store the result. Do not call it on a text from a log or a proof,
-// whose hashes cover the signature.
+// Call Normalize on a JWS received from its signer, and store the result. Do not call it on a JWS from a log or a proof, whose
+// hashes cover the signature.
 //
-// Any other text is returned as it is, also a malformed one. The input is never modified.
+// Any other input, including a malformed JWS, is returned unchanged. The input is never modified.
 func Normalize(text []byte) []byte {
 	compact, _, _ := bytes.Cut(text, []byte("~"))
 	start := bytes.LastIndexByte(compact, '.') + 1
@@ -30,7 +30,7 @@ func Normalize(text []byte) []byte {
 
 	r := new(big.Int).SetBytes(sig[:32])
 	s := new(big.Int).SetBytes(sig[32:])
-	if s.Cmp(elliptic.P256().Params().N) >= 0 { // no signature in either form
+	if s.Cmp(elliptic.P256().Params().N) >= 0 { // s is out of range, so neither form is valid
 		return text
 	}
 	return slices.Concat(text[:start], []byte(EncodeBase64(lowS(r, s))), text[len(compact):])

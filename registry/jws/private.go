@@ -15,25 +15,24 @@ import (
 	"math/big"
 )
 
-// Signer makes signatures. It is a [PrivateKey] or a key in hardware. Sign gets the signing input, not its
-// hash. It returns 64 bytes, for P-256 r‖s with a low s. It must be safe for concurrent use.
+// Signer creates signatures. It is a [PrivateKey] or a hardware key. Sign receives the signing input, not its hash, and returns
+// 64 bytes: for P-256, r‖s with a low s. A Signer must be safe for concurrent use.
 type Signer interface {
 	Public() PublicKey
 	Sign(signingInput []byte) ([]byte, error)
 }
 
-// maxPEM is the maximum size of a private key's file in bytes. A key of either algorithm takes about 250.
+// maxPEM is the maximum size of a private key file in bytes. A key of either algorithm takes about 250.
 const maxPEM = 4096
 
 const pemType = "PRIVATE KEY"
 
-// PrivateKey is a [Signer] that holds its secret in memory, or an [ExternalKey]. Printing or logging it shows
-// only its public Multikey. The zero value is no key. It is safe for concurrent use.
+// PrivateKey is a [Signer] that holds its secret in memory, or an [ExternalKey]. Printing or logging it shows only its public
+// Multikey. The zero value holds no key. It is safe for concurrent use.
 type PrivateKey struct {
 	public PublicKey
-	// secret is a function so that fmt cannot print the key. fmt does not call the methods of a value in an
-	// unexported field. It prints the field's content, and with a wrong verb (%s) even what a pointer points
-	// to. Of a function it prints only the address.
+	// secret is a function so that fmt cannot print the key. For an unexported field, fmt ignores String methods and prints the
+	// contents; with a wrong verb (%s) it even follows pointers. For a function it prints only the address.
 	secret func() secret
 	// external signs in place of secret, if it is set.
 	external func(signingInput []byte) ([]byte, error)
@@ -118,9 +117,9 @@ func newPrivateKey(key any) (PrivateKey, error) {
 	return k, nil
 }
 
-// PEM returns the key in the form that [ParsePrivateKey] reads. Its bytes must never change for a given key:
-// wallets derive a secret from them, by which they tell decoys from strands (registry/wallet/decoys.go). The
-// error's kind is Invalid for the zero value and for an [ExternalKey].
+// PEM returns the key in the form that [ParsePrivateKey] reads. Its bytes must never change for a given key: wallets derive from
+// them the secret that distinguishes decoys from strands (registry/wallet/decoys.go). The error's kind is Invalid for the zero
+// value and for an [ExternalKey].
 func (k PrivateKey) PEM() ([]byte, error) {
 	if k.IsExternal() {
 		return nil, invalid("the key %s is kept by an agent or a hardware module, but this use needs a key in a file", k.public)
@@ -178,11 +177,11 @@ func lowS(r, s *big.Int) []byte {
 	return sig
 }
 
-// String returns a text with the public key only.
+// String describes k by its public key, and never reveals the secret.
 func (k PrivateKey) String() string { return "private key of " + string(k.public.text) }
 
-// GoString returns a text with the public key only.
+// GoString describes k by its public key, and never reveals the secret.
 func (k PrivateKey) GoString() string { return "jws.PrivateKey(" + string(k.public.text) + ")" }
 
-// LogValue returns a text with the public key only.
+// LogValue describes k by its public key, and never reveals the secret.
 func (k PrivateKey) LogValue() slog.Value { return slog.StringValue(k.String()) }

@@ -52,7 +52,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 	_, err := GenerateKey("EdDSA")
 	wantError(t, err, Invalid, `"EdDSA"`)
 
-	// The zero value returns errors when it is asked to sign, or to write itself.
+	// On the zero value, PEM and Sign return errors.
 	var zero PrivateKey
 	_, err = zero.PEM()
 	wantError(t, err, Invalid, "no private key")
@@ -132,7 +132,7 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 	}
 }
 
-// However a private key is printed, its secret is not shown.
+// No way of printing a private key reveals its secret.
 func TestPrivateKeyHidesItsSecret(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
@@ -188,8 +188,7 @@ func TestPrivateKeyHidesItsSecret(t *testing.T) {
 	}
 }
 
-// badSigner is a signer that returns a wrong signature or an error, as faulty hardware may. Sign must notice
-// it.
+// badSigner returns a malformed signature or an error, as faulty hardware may. Sign must detect that.
 type badSigner struct {
 	PrivateKey
 	sig []byte
@@ -233,7 +232,7 @@ func TestSignRefuses(t *testing.T) {
 		wantError(t, err, Invalid, "sign: ")
 	}
 
-	// What JSON must escape is escaped.
+	// Special characters in kid are escaped in the JSON header.
 	m, err := Sign(key, "a\"\\\n\x00<é\U0001f600", "t", []byte("{}"))
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +246,7 @@ func TestSignRefuses(t *testing.T) {
 	}
 }
 
-// Half of all P-256 signatures have a high s at first. The signer replaces it by the low one.
+// Half of all raw P-256 signatures have a high s. Sign must replace it with the low s.
 func TestSignsWithLowS(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
@@ -265,7 +264,7 @@ func TestSignsWithLowS(t *testing.T) {
 		}
 	}
 
-	// An Ed25519 key always makes the same signature of the same text.
+	// Ed25519 signatures are deterministic.
 	ed, err := ParsePrivateKey(mustPEM(t, ed25519.NewKeyFromSeed(make([]byte, 32))))
 	if err != nil {
 		t.Fatal(err)

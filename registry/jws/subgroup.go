@@ -10,9 +10,9 @@ import (
 // quarter of multiplying p by ℓ (BenchmarkSubgroup). The tests compare the results with that multiplication.
 //
 // The points of the curve are a cyclic group E of order 8ℓ, and the subgroup is 8E. A Tate pairing with a
-// point of small order tells in which class of points p is, without multiplying p (D. Koshelev, "Subgroup
-// membership testing on elliptic curves via the Tate pairing", 2022). To tell the classes of E/8E apart, the
-// pairing needs eighth roots of one, which this field does not have. So the code first undoes half of a
+// point of small order shows which coset contains p, without multiplying p (D. Koshelev, "Subgroup
+// membership testing on elliptic curves via the Tate pairing", 2022). To distinguish the cosets of E/8E, the
+// pairing needs 8th roots of unity, which this field does not have. So the code first undoes half of a
 // doubling of p (T. Pornin, "Point-halving and subgroup membership in twisted Edwards curves", 2022). P is
 // the field's prime, 2^255-19.
 //
@@ -53,7 +53,7 @@ func inPrimeOrderSubgroup(p *edwards25519.Point) bool {
 	return t.Equal(&order4.one) == 1
 }
 
-// order4 holds the constants of the curve and of S that inPrimeOrderSubgroup needs.
+// order4 holds the constants that inPrimeOrderSubgroup needs, for the curve and for its point S of order 4.
 var order4 = newTangent()
 
 type tangent struct {
@@ -70,8 +70,8 @@ func newTangent() tangent {
 	two := t.Add(&k.one, &k.one)
 	k.lambda.Add(&root, two)
 
-	// -λ²(A+2) = (λc)² must be a fourth power, so λc must be a square. It is for exactly one of the two λ,
-	// because their product A-2 is no square.
+	// -λ²(A+2) = (λc)² must be a fourth power, so λc must be a square. That holds for exactly one of the two values of λ, because
+	// their product A-2 is not a square.
 	if _, square := new(field.Element).SqrtRatio(new(field.Element).Multiply(&k.lambda, &k.c), &k.one); square == 0 {
 		k.lambda.Subtract(&root, two)
 	}

@@ -8,8 +8,8 @@ import (
 	"filippo.io/edwards25519"
 )
 
-// ofPrimeOrder checks p by the definition: ℓp is the identity, and p is not. The library computes scalars
-// modulo ℓ, so it cannot multiply by ℓ. It is the same to check that (ℓ-1)p = -p.
+// ofPrimeOrder checks p by the definition: ℓp is the identity, and p is not. The library reduces scalars modulo ℓ, so it cannot
+// multiply by ℓ. The function checks the equivalent condition (ℓ-1)p = -p instead.
 func ofPrimeOrder(tb testing.TB, p *edwards25519.Point) bool {
 	tb.Helper()
 	one, err := edwards25519.NewScalar().SetCanonicalBytes(append([]byte{1}, make([]byte, 31)...))
@@ -90,7 +90,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 	}
 }
 
-// FuzzInPrimeOrderSubgroup makes the same comparison for any point that can be encoded.
+// FuzzInPrimeOrderSubgroup compares inPrimeOrderSubgroup with the definition, for any encoded point.
 func FuzzInPrimeOrderSubgroup(f *testing.F) {
 	for _, p := range torsion(f) {
 		f.Add(p.Bytes())

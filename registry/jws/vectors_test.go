@@ -15,7 +15,7 @@ import (
 	jwxjws "github.com/lestrrat-go/jwx/v4/jws"
 )
 
-// vector is one signed message and everything that follows from its text.
+// vector is one signed message, with the values that must be derived from it.
 type vector struct {
 	Note     string `json:"note"`
 	Seed     string `json:"seed"` // hex; only for Ed25519, because its signatures are deterministic
@@ -71,7 +71,7 @@ func TestVectors(t *testing.T) {
 			t.Errorf("%s: jwx says %v", v.Note, err)
 		}
 
-		// If the vector has the private key, signing again must give the same text.
+		// If the vector has the private key, signing again must produce the same message.
 		if v.Seed == "" {
 			continue
 		}
@@ -131,8 +131,8 @@ func TestInteroperatesWithJWX(t *testing.T) {
 				secret = key.secret().p256
 			}
 
-			// jwx leaves s high in half of its signatures. Sign until there was a high one and a low one.
-			// Forty of one kind in a row cannot be chance.
+			// jwx produces a high s in half of its ES256 signatures. Sign until both a high and a low s have occurred. Forty of
+			// one kind in a row cannot be chance.
 			for high, low, tries := 0, 0, 0; low == 0 || high == 0 && alg == ES256; tries++ {
 				if tries == 40 {
 					t.Fatalf("%d high and %d low of %d signatures", high, low, tries)
@@ -167,7 +167,7 @@ func TestInteroperatesWithJWX(t *testing.T) {
 	}
 }
 
-// negateS replaces s by n-s. A verifier that does not demand the low s accepts both.
+// negateS replaces s with n-s. A verifier that does not require a low s accepts both.
 func negateS(sig []byte) []byte {
 	out := bytes.Clone(sig)
 	s := new(big.Int).SetBytes(sig[32:])
@@ -208,7 +208,7 @@ func TestRFCExamples(t *testing.T) {
 	}
 
 	input, sig = split(t, es256)
-	wantError(t, key.Verify(input, sig), BadSignature, "high s") // as the example has it
+	wantError(t, key.Verify(input, sig), BadSignature, "high s") // the RFC's signature has a high s
 	if err := key.Verify(input, negateS(sig)); err != nil {
 		t.Errorf("ES256 example with low s: %v", err)
 	}

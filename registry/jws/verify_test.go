@@ -21,13 +21,13 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	ed, m := signedMessage(t, Ed25519)
 	es, n := signedMessage(t, ES256)
 
-	// The text of every P-256 key begins with zDn, and that of every Ed25519 key with z6Mk.
+	// Every P-256 Multikey begins with zDn, and every Ed25519 Multikey with z6Mk.
 	wantError(t, m.Verify(es.Public()), BadSignature, `alg is "Ed25519", but the key zDn`)
 	wantError(t, n.Verify(ed.Public()), BadSignature, `alg is "ES256", but the key z6Mk`)
 	wantError(t, m.Verify(PublicKey{}), BadSignature, "no key")
 	wantError(t, PublicKey{}.Verify(m.SigningInput(), m.Signature()), BadSignature, "no key")
 
-	// The header names one algorithm, and the signature is a valid one of the other.
+	// The header says ES256, but the signature is a valid Ed25519 signature.
 	header := []byte(`{"alg":"ES256","kid":"` + m.Header().Kid + `","typ":"t"}`)
 	sig, err := ed.Sign(FromParts(header, []byte("{}"), nil).SigningInput())
 	if err != nil {
@@ -43,14 +43,14 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 
 	wantError(t, forged.Verify(ed.Public()), BadSignature, "alg")
 
-	// A signature by another key, and one of another message.
+	// Verification fails with another key, and with another payload.
 	other, k := signedMessage(t, Ed25519)
 	wantError(t, m.Verify(other.Public()), BadSignature, "does not match the key")
 	wantError(t, FromParts(m.rawHeader, k.payload, m.sig).Verify(ed.Public()), BadSignature, "does not match the key")
 }
 
-// A P-256 signature is r and s, 32 bytes each, and s is at most half the group order n. Each case is an invalid signature
-// and a part of its error.
+// A P-256 signature is r and s, 32 bytes each, and s is at most half the group order n. Each case is an invalid signature and a
+// substring of its error.
 func TestVerifyP256Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, ES256)
@@ -129,8 +129,8 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 	s := new(big.Int).SetBytes(reversed(m.sig[32:]))
 	tooBig := reversed(s.Add(s, order).FillBytes(make([]byte, 32)))
 
-	// The signer adds a point of small order to R. A verifier that multiplies by the cofactor accepts that,
-	// and the standard library does not. If nodes of one registry used both, their states would differ.
+	// The signer adds a point of small order to R. A verifier that multiplies by the cofactor accepts that, and the standard
+	// library does not. If a registry's nodes used different kinds of verifier, their states would diverge.
 	cofactored := cofactoredSignature(t, key.secret().ed, m.SigningInput())
 
 	zero := make([]byte, 32)
@@ -178,9 +178,8 @@ func reversed(b []byte) []byte {
 	return out
 }
 
-// cofactoredSignature returns a signature whose R has a part of order 8. It checks that the signature
-// satisfies the cofactored equation 8sB = 8R + 8kA. So a verifier can refuse it only because it has no
-// cofactor.
+// cofactoredSignature returns a signature whose R has a component of order 8. It checks that the signature satisfies the
+// cofactored equation 8sB = 8R + 8kA, so that only a cofactorless verifier rejects it.
 func cofactoredSignature(tb testing.TB, key ed25519.PrivateKey, input []byte) []byte {
 	tb.Helper()
 	hash := func(parts ...[]byte) *edwards25519.Scalar {

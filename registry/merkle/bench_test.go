@@ -12,7 +12,7 @@ import (
 
 var ten = flag.Bool("ten", false, "benchmarks also use a map of ten million subjects, which needs 3 GB of memory")
 
-// benchMap is a map with its storage. Benchmarks share it, because it takes a while to make.
+// benchMap is a map with its storage. Benchmarks share it, because it is slow to build.
 type benchMap struct {
 	*memStore
 	m    Map
@@ -60,7 +60,7 @@ func forEachSize(b *testing.B, run func(b *testing.B, f *benchMap)) {
 	}
 }
 
-// One update has a batch of 1,000 subjects: half are new, and half have one more leaf.
+// Each update is a batch of 1,000 subjects: half are new, and half are existing subjects with one more leaf.
 func BenchmarkUpdate(b *testing.B) {
 	forEachSize(b, func(b *testing.B, f *benchMap) {
 		const batch = 1000
@@ -105,7 +105,7 @@ func BenchmarkBuildMap(b *testing.B) {
 	})
 }
 
-// BenchmarkLoadMap is what a node does at its start. It also reports the memory that a Map takes.
+// BenchmarkLoadMap measures loading the map, as a node does at startup. It also reports the Map's memory use.
 func BenchmarkLoadMap(b *testing.B) {
 	forEachSize(b, func(b *testing.B, f *benchMap) {
 		var before, after runtime.MemStats

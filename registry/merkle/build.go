@@ -1,8 +1,8 @@
 package merkle
 
-// BuildMap makes the map at a size of the log by one scan of all rows. It calls save for every bucket, in
-// ascending order of names; save can be nil. It needs little more memory than the Map itself. The error's
-// kind is Damaged for a row that is empty or has an incomplete version.
+// BuildMap builds the map for the given log size in one scan of all rows. It calls save, if not nil, for every bucket, in
+// ascending order of bucket names. It needs little more memory than the Map itself. The error's kind is Damaged for a row that is
+// empty or has an incomplete version.
 func BuildMap(size int64, rows Rows, save SaveBucket) (Map, error) {
 	b := builder{source: source{rows: rows, size: size}, save: save}
 	if err := b.all(); err != nil {
@@ -15,10 +15,9 @@ func BuildMap(size int64, rows Rows, save SaveBucket) (Map, error) {
 	return Map{size, top}, nil
 }
 
-// LoadMap makes the map at a size of the log from the buckets that were saved. next returns them in ascending
-// order of names, and a nil name at the end. So a node that starts reads one short row for about ten
-// subjects. Compare the root with the one that is known. The error's kind is Damaged for buckets that are not
-// those of one map.
+// LoadMap rebuilds the map for the given log size from the saved bucket hashes, so that a starting node reads only one short row
+// per ten subjects or so. next must return the buckets in ascending order of names, and a nil name at the end. The caller must
+// compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
 func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, error) {
 	l := loader{next: next}
 	if err := l.advance(); err != nil {
@@ -34,7 +33,7 @@ func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, err
 	return Map{size, top}, nil
 }
 
-// loader has the bucket that comes next.
+// loader iterates over the saved buckets, with one bucket of lookahead.
 type loader struct {
 	next func() ([]byte, Hash, error)
 	at   prefix
@@ -61,7 +60,7 @@ func (l *loader) advance() error {
 	return nil
 }
 
-// load returns the tree of the next buckets, as far as they are below p.
+// load consumes the buckets whose keys begin with p, and returns their subtree.
 func (l *loader) load(p prefix) (t tree, err error) {
 	switch {
 	case l.end || l.at.bits < p.bits || !p.covers(&l.at.key):

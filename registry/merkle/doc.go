@@ -1,14 +1,13 @@
-// Package merkle has the log and the map of a registry. The log has one leaf for each entry of
-// the journal, and only grows. The map says of each subject how many leaves it has, what they have come to,
-// and which they are. So a registry cannot show different truths to different readers, or leave out the
-// newest change, without leaving evidence.
+// Package merkle implements a registry's log and map. The log is append-only, with one leaf per entry. The map records, for each
+// subject, the number of its leaves, its resulting status, and a hash chain of those leaves. So a registry cannot show different
+// histories to different readers, or omit the newest change, without leaving evidence.
 //
-// The package computes. It reads through the small interfaces [Tiles] and [Rows], returns what must be
+// The package is pure computation. It reads through the small interfaces [Tiles] and [Rows], returns the data that must be
 // stored, and has no I/O, clock or goroutine. So a node, an auditor and a verifier run the same code.
 //
-// What follows specifies every byte. Another implementation can be written from it: scripts/interop/merkle is
-// one. testdata/vectors.json has examples of everything, and proofs that must be refused. Integers are
-// big-endian, ‖ joins bytes, and hashes are SHA-256.
+// The rest of this comment specifies every byte, so that another implementation can be written from it, such as
+// scripts/interop/merkle. testdata/vectors.json has examples of everything, and proofs that must be rejected. Integers are
+// big-endian, ‖ means concatenation, a number after a field is its length in bytes, and hashes are SHA-256.
 //
 // # Leaves
 //
@@ -16,34 +15,34 @@
 //
 //	version 1 = 1 ‖ type 1 ‖ subject 32 ‖ seq 8 ‖ time 8 ‖ commitment 32
 //
-// [Type] has the types. No other type is valid. Seq counts from 0. Time is registry time in ms since 1970,
-// below 2^63. The commitment is SHA-256(salt 32 ‖ compact JWS) of the signed object. A seal is a leaf too:
+// [Type] lists the valid types. Seq counts from 0. Time is registry time in ms since 1970, below 2^63. The commitment is
+// SHA-256(salt 32 ‖ compact JWS) of the signed object. A seal is a leaf too:
 //
-//	version 1 = 1 ‖ type 1 = 255 ‖ root of the map 32 ‖ epoch of the log 8 ‖ time 8 ‖ zeros 32
+//	version 1 = 1 ‖ type 1 = 255 ‖ map root 32 ‖ timeline number 8 ‖ time 8 ‖ zeros 32
 //
-// Its map is that of all leaves before it. The subject of any other leaf is a hash of what the leaf is about:
+// A seal's map root covers all leaves before the seal. The subject of any other leaf is a hash that identifies what the leaf
+// changes:
 //
 //	passport, organisation   SHA-256(identifier)
-//	strand                   SHA-256("dcann-strand-v1\n" ‖ identifier of the passport ‖ "\n" ‖ disclosure)
+//	strand                   SHA-256("dcann-strand-v1\n" ‖ passport identifier ‖ "\n" ‖ disclosure)
 //	credential               SHA-256("dcann-credential-v1\n" ‖ iss ‖ "\n" ‖ sub)
 //	policy                   SHA-256("dcann-policy-v1\n" ‖ country)
 //	root zone                SHA-256("dcann-zone-v1")
 //
 // # Log
 //
-// The log is the Merkle tree of RFC 6962: a leaf hashes to SHA-256(0x00 ‖ leaf), a node to SHA-256(0x01 ‖
-// left ‖ right). It is published as C2SP tlog-tiles says. A [Tile] has up to 256 hashes, and an entry bundle
-// has the leaves, each after its length in 2 bytes. Proofs are those of RFC 6962: that a leaf is in the log,
-// and that the log only grew.
+// The log is the Merkle tree of RFC 6962: a leaf hashes to SHA-256(0x00 ‖ leaf), a node to SHA-256(0x01 ‖ left ‖ right). It is
+// published in the C2SP tlog-tiles format. A [Tile] has up to 256 hashes, and an entry bundle has the leaves, each with a 2-byte
+// length prefix. Inclusion and consistency proofs are those of RFC 6962.
 //
 // # Openings
 //
-// The opening of a subject is what its leaves have come to:
+// A subject's opening is a summary of all its leaves:
 //
 //	count 8 ‖ status 1 ‖ chain 32
 //
-// Count is the number of its leaves. The chain is 32 zero bytes at first, and SHA-256(chain ‖ leaf) after
-// each leaf. The status of a record changes with the type of each leaf:
+// Count is the number of its leaves. The chain starts as 32 zero bytes, and becomes SHA-256(chain ‖ leaf) after each leaf. A
+// record's status changes with the type of each leaf:
 //
 //	types 1, 2, 3, 6, 8   low four bits 1: active
 //	type 4                low four bits 2: deactivated
@@ -54,37 +53,37 @@
 //	type 17               high four bits 3: it is suspended
 //	type 18               high four bits 4: it is revoked
 //
-// Each type changes four bits and leaves the others. All are 0 at first. The status of any other subject is
-// the type of its last leaf.
+// Each type sets four bits and leaves the others unchanged. All bits start at 0. The status of any other subject is the type of
+// its last leaf.
 //
 // # Map
 //
-// The map is a binary Patricia tree over subjects. Its leaf nodes are subjects. An inner node stands for all
-// subjects whose keys begin with the same bits, and divides them by the first bit in which any two differ: 0
-// is left, 1 is right. Bit 0 is the most significant bit of the first byte.
+// The map is a binary Patricia tree whose leaf nodes are the subjects. An inner node covers all subjects whose keys share a
+// prefix, and splits them at the first bit in which any two differ: 0 is left, 1 is right. Bit 0 is the most significant bit of
+// the first byte.
 //
 //	value        SHA-256(0x01 ‖ opening)
 //	leaf node    SHA-256(0x02 ‖ subject ‖ value)
-//	inner node   SHA-256(0x03 ‖ number of the bit 2 ‖ left ‖ right)
+//	inner node   SHA-256(0x03 ‖ bit index 2 ‖ left ‖ right)
 //	empty map    32 zero bytes
 //
-// So the root depends on nothing but the openings in the map.
+// So the root depends only on the openings in the map.
 //
-// A proof begins with its form. A path follows, unless the map is empty:
+// A proof begins with one byte that gives its form. A path follows, unless the map is empty:
 //
 //	0                             the map is empty
 //	1 ‖ opening 41 ‖ path         the subject has this opening
-//	2 ‖ key 32 ‖ value 32 ‖ path  the subject is not in the map; the path of its key leads to this other one
+//	2 ‖ key 32 ‖ value 32 ‖ path  the subject is not in the map; its key's path ends at this other subject
 //
-// The path has one step of 33 bytes for each inner node, from the root down: the number of the bit, 1 byte,
-// and the hash of the half that the key is not in. A verifier hashes from the leaf node up. It also checks
-// that the numbers rise, that no hash is zero, that a count is not 0, and for form 2 that the two keys
-// differ, but not in a bit of the path. Then each subject has one valid proof under a root.
+// The path has one 33-byte step for each inner node, from the root down: the bit index in 1 byte, and the hash of the sibling
+// subtree, which does not contain the key. A verifier hashes from the leaf node up. It also checks that the bit indexes increase,
+// that no hash is zero, and that a count is not 0. For form 2, it checks that the two keys differ, but not at any bit of the
+// path. With these checks, each subject has exactly one valid proof under a root.
 //
 // # Example
 //
-// A passport is created, a vault accepts a strand in it, the passport is updated, and a seal follows. These
-// are the first four leaves in testdata/vectors.json. Of each hash, only the first bytes are shown here.
+// A passport is created, a vault accepts a strand in it, the passport is updated, and a seal follows. These are the first four
+// leaves in testdata/vectors.json. Hashes are shortened to their first bytes, and "epoch" is the timeline number.
 //
 //	leaf  type  subject    seq  hash
 //	0     1     ce43baff…  0    682c8f9b…
@@ -100,32 +99,31 @@
 //
 // # Storage
 //
-// A node stores one [Row] for each subject, which it needs for the chain anyway. The tree above the rows is
-// never stored. Its top is in memory, down to buckets of at most 16 subjects. A bucket is no more than a
-// range of rows: an update reads the ranges in which something changed, and hashes them and the path above.
-// Only the hash of each bucket is stored, in a row of about 40 bytes, so that a node that starts does not
-// have to read all subjects.
+// A node stores one [Row] for each subject, which it needs for the chain anyway. The tree above the rows is never stored. Its
+// upper levels are kept in memory, down to buckets of at most 16 subjects. A bucket is just a range of rows: an update reads the
+// ranges in which something changed, and rehashes them and the paths above them. Only each bucket's hash is stored, in a row of
+// about 40 bytes, so that a node does not have to read all subjects at startup.
 //
-// This layout was chosen for what it writes. Nodes or whole buckets in rows would multiply the bytes that
-// each new passport costs, since keys are random, and changes of one batch rarely share a bucket. Buckets are
-// divided when they grow, and not at a fixed depth. Otherwise somebody could search for thousands of
-// identifiers whose keys begin alike, and make every update among them slow.
+// This layout minimises writes. Storing tree nodes or whole buckets would multiply the bytes written for each new passport, since
+// keys are random, and the changes in one batch rarely share a bucket. Buckets are split when they grow, and not at a fixed
+// depth. Otherwise an attacker could search for thousands of identifiers whose keys share a prefix, and make every update among
+// them slow.
 //
-// While the registry goes on, the published map must stay provable, and so must the sealed one that waits for
-// cosignatures. The top is immutable, so an older [Map] is just a value that is still held. Below it, a row
-// keeps the versions that these maps need, and drops the others when it is next written (see [Row.With]).
-// Nothing has to be cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the
-// newest map. Update then leads back to the published one, given the subjects that have changed since.
+// While the registry accepts new writes, it must still be able to prove the published map, and the sealed map that is waiting for
+// cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still holds. Below that tree,
+// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.With]). Nothing has to be
+// cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the newest map. Update can then roll it back to
+// the published map, given the subjects that have changed since.
 //
 // A registry does this with each batch:
 //
-//	log, pieces := log.Append(leaves...)                    // store the pieces
+//	log, segments := log.Append(leaves...)                  // store the tile segments
 //	opening = row.At(size).Next(leaf)                       // for each leaf, in order
 //	row = row.With(newSize, opening, published, sealed)     // once for each subject: store the row
-//	m, err = m.Update(newSize, changes, rows, saveBucket)   // all in one batch of the database
+//	m, err = m.Update(newSize, changes, rows, saveBucket)   // all in one database batch
 //
-// Commit the batch before the next Update, because that reads the rows of this one. So a seal is best the
-// last entry of its batch.
+// Commit the batch before the next Update, which reads the rows that this batch wrote. So a seal should be the last entry of its
+// batch.
 //
 // Start reading at leaf.go and opening.go. Then log.go has the log, map.go the map, and prove.go its proofs.
 package merkle

@@ -6,14 +6,14 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Kind says what sort of thing went wrong. It is an error itself, for errors.Is(err, merkle.Unproven).
+// Kind classifies an Error. It implements error, for errors.Is(err, merkle.Unproven).
 type Kind string
 
-// The kinds that this package returns. Errors of a [Tiles] or [Rows] are passed on as they are.
+// The error kinds that this package returns. Errors from a [Tiles] or [Rows] are passed on unchanged.
 const (
-	Invalid  Kind = "invalid"  // not in the one valid form, or a question that makes no sense
-	Unproven Kind = "unproven" // a proof in the valid form, which does not prove this
-	Damaged  Kind = "damaged"  // what was stored does not fit the root: sign and prove nothing with it
+	Invalid  Kind = "invalid"  // malformed or non-canonical input, or an argument out of range
+	Unproven Kind = "unproven" // a well-formed proof that does not verify
+	Damaged  Kind = "damaged"  // stored data does not match the root: do not sign or prove with it
 )
 
 func (k Kind) Error() string { return string(k) }
@@ -29,7 +29,7 @@ func (e *Error) Error() string { return e.Msg }
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// As lets this module's health reports find out that a file is damaged. It finds nothing else.
+// As lets errors.As find cause.FileDamaged in a Damaged error, for this module's health reports. It matches no other target.
 func (e *Error) As(target any) bool { return e.Kind == Damaged && cause.As(cause.FileDamaged, target) }
 
 func errorf(k Kind, format string, args ...any) error { return &Error{k, fmt.Sprintf(format, args...)} }

@@ -22,7 +22,7 @@ func (r rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 
 func (r rows) Next() (merkle.Key, merkle.Row, error) { return merkle.Key{}, nil, nil }
 
-// A registry accepts a passport, and proves later that it is active, and that another does not exist.
+// A registry accepts a passport. It then proves that this passport is active, and that another passport does not exist.
 func Example() {
 	passport := merkle.RecordKey("did:dcann:fr:bciqgtx7wlmessfxvwna5f33y6k6pry47vn3easchjntadmn6vgaw7za")
 
@@ -32,24 +32,24 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	journal, _ := merkle.Log{}.Append(leaf)
+	registryLog, _ := merkle.Log{}.Append(leaf)
 
 	// The map has an opening for each subject: a summary of its leaves in the log.
 	opening := merkle.Opening{}.Next(leaf)
 	changes := []merkle.Change{{Key: passport, Opening: opening}}
-	m, err := merkle.Map{}.Update(journal.Size(), changes, rows{}, nil)
+	m, err := merkle.Map{}.Update(registryLog.Size(), changes, rows{}, nil)
 	if err != nil {
 		log.Fatal(err)
 	}
 
-	stored := rows{passport, merkle.Row{}.With(journal.Size(), opening)}
+	stored := rows{passport, merkle.Row{}.With(registryLog.Size(), opening)}
 
 	for _, key := range []merkle.Key{passport, merkle.RecordKey("did:dcann:fr:nobody")} {
 		proof, err := m.Prove(key, stored)
 		if err != nil {
 			log.Fatal(err)
 		}
-		// Anybody who trusts the root can check it.
+		// Anybody who trusts the root can verify the proof.
 		proved, err := merkle.CheckSubject(proof, m.Root(), key)
 		fmt.Println(proved.Count, proved.Status == merkle.Active, err)
 	}

@@ -7,13 +7,13 @@ import (
 
 // This file builds invalid leaves and proofs for the tests, the fuzz seeds and testdata/vectors.json.
 
-// badLeaf is an invalid encoding of a leaf, with a part of the expected error.
+// badLeaf is an invalid leaf encoding, with a substring of the expected error.
 type badLeaf struct {
 	why  string
 	leaf []byte
 }
 
-// badLeaves returns what ParseLeaf must refuse.
+// badLeaves returns encodings that ParseLeaf must reject.
 func badLeaves(leaf, seal Leaf) []badLeaf {
 	// change returns l with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1 its type.
 	change := func(l Leaf, at int, b byte) []byte {
@@ -37,7 +37,7 @@ func badLeaves(leaf, seal Leaf) []badLeaf {
 	}
 }
 
-// forgery is a proof that proves nothing about key.
+// forgery is an invalid proof for key.
 type forgery struct {
 	why   string
 	key   Key
@@ -96,20 +96,20 @@ func forgeProofs(proof []byte, k Key) []forgery {
 	return all
 }
 
-// malformed is a proof that hashes to its root, but from a tree that breaks the map's rules.
+// malformed is a proof that hashes to its root, but comes from a tree that breaks the map's rules.
 type malformed struct {
 	forgery
 	root Hash
 }
 
-// malformedTrees returns what a dishonest registry could publish, to give one subject several proofs.
+// malformedTrees returns trees that a dishonest registry could publish in order to give one subject several proofs.
 func malformedTrees() (all []malformed) {
 	k := Key{0: 0x55}
 	o := Opening{Count: 1, Status: Active}
 	value := o.Value()
 	sibling := Hash{1}
 
-	// On the way from the root to a leaf, the numbers of the branching bits must rise. In these trees they do not.
+	// From the root to a leaf, the indexes of the branching bits must increase. In these trees they do not.
 	for _, c := range []struct {
 		why  string
 		bits []int
@@ -138,7 +138,7 @@ func malformedTrees() (all []malformed) {
 	return append(all, malformed{forgery{"a count of 0", k, o.append([]byte{proofPresent})}, leafOf(&k, &value)})
 }
 
-// pathStart returns where the path of a proof begins.
+// pathStart returns the offset of the path within a proof.
 func pathStart(proof []byte) int {
 	switch proof[0] {
 	case proofPresent:

@@ -23,8 +23,8 @@ func FuzzParseLeaf(f *testing.F) {
 			return
 		}
 		again, err := NewLeaf(l.Type(), l.Subject(), l.Seq(), l.Time(), l.Commitment())
-		if root, epoch, ok := l.Seal(); ok {
-			again, err = NewSeal(root, epoch, l.Time())
+		if root, timeline, ok := l.Seal(); ok {
+			again, err = NewSeal(root, timeline, l.Time())
 		}
 		if err != nil || again != l || !bytes.Equal(l.Bytes(), b) {
 			t.Errorf("%x came back as %x, %v", b, again.Bytes(), err)
@@ -57,7 +57,7 @@ func FuzzParseEntries(f *testing.F) {
 	})
 }
 
-// FuzzParseTile checks that a tile has only one path, and that In is false for a tile that ends beyond the log.
+// FuzzParseTile checks that a tile has only one path, and that ExistsAtSize is false for a tile that ends beyond the log.
 func FuzzParseTile(f *testing.F) {
 	for _, path := range []string{"tile/0/000", "tile/entries/x001/234.p/5", "tile/data/000", "tile/63/999", "tile/8/0/000"} {
 		f.Add(path, int64(70_000))
@@ -114,7 +114,7 @@ func FuzzCheckSubject(f *testing.F) {
 	})
 }
 
-// FuzzCheckLog looks for numbers and proofs that make the checks of the log panic, or never return.
+// FuzzCheckLog looks for sizes, indexes and proofs that make CheckLeaf or CheckConsistency panic or hang.
 func FuzzCheckLog(f *testing.F) {
 	leaf := distinctLeaves(1)[0]
 	root := leaf.Hash()
@@ -128,7 +128,7 @@ func FuzzCheckLog(f *testing.F) {
 			proof = append(proof, Hash(hashes))
 		}
 
-		// The log has a single leaf, so no other index and no consistency may be proved.
+		// The log has a single leaf, so no proof for another index or between different sizes may verify.
 		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}

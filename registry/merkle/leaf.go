@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/internal/formatversion"
 )
 
-// Hash is a SHA-256 hash. String returns it in base64, as checkpoints write it.
+// Hash is a SHA-256 hash. Its String method uses base64, as checkpoints do.
 type Hash = tlog.Hash
 
-// Type says what an entry of the journal does.
+// Type is the kind of change that a log entry records.
 type Type uint8
 
-// The types of leaves. The numbers are those of registry.EntryType.
+// The leaf types. The numbers match registry.EntryType.
 const (
 	TypeCreate     Type = 1
 	TypeUpdate     Type = 2
@@ -27,12 +27,12 @@ const (
 	TypeMoved      Type = 7
 	TypeArrived    Type = 8
 
-	TypeActive    Type = 16 // 16 to 19: an organisation
+	TypeActive    Type = 16 // 16 to 19: an organisation's status
 	TypeSuspended Type = 17
 	TypeRevoked   Type = 18
 	TypePending   Type = 19
 
-	TypeAccepted  Type = 32 // 32 and 33: a strand
+	TypeAccepted  Type = 32 // 32 and 33: a strand's status
 	TypeWithdrawn Type = 33
 
 	TypeCredentialValid     Type = 48
@@ -57,7 +57,7 @@ func (t Type) known() bool {
 // LeafSize is the length of a leaf in bytes.
 const LeafSize = 82
 
-// Where the parts of a leaf begin.
+// Byte offsets of a leaf's fields.
 const (
 	atType       = 1
 	atSubject    = 2
@@ -72,8 +72,8 @@ const leafVersion = 1
 // valid. Leaves can be compared with ==.
 type Leaf struct{ b [LeafSize]byte }
 
-// NewLeaf returns the leaf of a journal entry that is not a seal. time is registry time in milliseconds since
-// 1970. commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
+// NewLeaf returns the leaf for a log entry other than a seal. time is registry time in milliseconds since 1970. commitment is
+// SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
 func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
 		return Leaf{}, errorf(Invalid,
@@ -83,10 +83,9 @@ func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (
 	return newLeaf(t, subject, seq, time, commitment)
 }
 
-// NewSeal returns the leaf of a seal. root is that of the map of all leaves before the seal. The error's kind
-// is Invalid.
-func NewSeal(root Hash, epoch uint64, time int64) (Leaf, error) {
-	return newLeaf(TypeSeal, Key(root), epoch, time, [32]byte{})
+// NewSeal returns a seal leaf. root is the map root after all leaves before the seal. The error's kind is Invalid.
+func NewSeal(root Hash, timeline uint64, time int64) (Leaf, error) {
+	return newLeaf(TypeSeal, Key(root), timeline, time, [32]byte{})
 }
 
 func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (l Leaf, err error) {
@@ -99,7 +98,7 @@ func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (
 	return ParseLeaf(l.b[:])
 }
 
-// ParseLeaf reads the 82 bytes of a leaf. The error's kind is Invalid.
+// ParseLeaf parses and validates the 82 bytes of a leaf. The error's kind is Invalid.
 func ParseLeaf(b []byte) (Leaf, error) {
 	if len(b) != LeafSize {
 		return Leaf{}, errorf(Invalid, "the log entry has %d bytes: expected %d", len(b), LeafSize)
@@ -124,30 +123,29 @@ func ParseLeaf(b []byte) (Leaf, error) {
 // Bytes returns the 82 bytes of the leaf.
 func (l Leaf) Bytes() []byte { return l.b[:] }
 
-// Type returns what the entry does.
 func (l Leaf) Type() Type { return Type(l.b[atType]) }
 
-// Subject returns what the entry is about. A seal has no subject: see Seal.
+// Subject returns the map key of the subject that the leaf changes. A seal has no subject: see Seal.
 func (l Leaf) Subject() Key { return Key(l.b[atSubject:]) }
 
-// Seq returns the number of the entry within its subject, from 0. For a seal, see Seal.
+// Seq returns the leaf's sequence number within its subject, starting at 0. For a seal, see Seal.
 func (l Leaf) Seq() uint64 { return binary.BigEndian.Uint64(l.b[atSeq:]) }
 
 // Time returns the registry time in milliseconds since 1970.
 func (l Leaf) Time() int64 { return int64(binary.BigEndian.Uint64(l.b[atTime:])) }
 
-// Commitment returns SHA-256(salt ‖ compact JWS) of the signed object. That of a seal is zero.
+// Commitment returns SHA-256(salt ‖ compact JWS) of the signed object. It is zero for a seal.
 func (l Leaf) Commitment() [32]byte { return [32]byte(l.b[atCommitment:]) }
 
-// Seal returns the root of the map and the epoch of the log. ok is false if the leaf is no seal.
-func (l Leaf) Seal() (root Hash, epoch uint64, ok bool) {
+// Seal returns a seal's map root and timeline number. ok is false if the leaf is not a seal.
+func (l Leaf) Seal() (root Hash, timeline uint64, ok bool) {
 	if l.Type() != TypeSeal {
 		return Hash{}, 0, false
 	}
 	return Hash(l.Subject()), l.Seq(), true
 }
 
-// Hash returns the hash of the leaf in the log: SHA-256(0x00 ‖ leaf), as RFC 6962 says.
+// Hash returns the leaf's RFC 6962 hash: SHA-256(0x00 ‖ leaf).
 func (l Leaf) Hash() Hash {
 	var b [1 + LeafSize]byte
 	copy(b[1:], l.b[:])

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ParseLeaf and NewLeaf refuse what is not a valid leaf. badLeaves corrupts an ordinary leaf and a seal (leaves[3]).
+// ParseLeaf and NewLeaf reject invalid leaves. badLeaves corrupts an ordinary leaf and a seal (leaves[3]).
 func TestMalformedLeafIsRefused(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
@@ -105,7 +105,7 @@ func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 	}
 }
 
-// TestDocExample recomputes the two tables in the package comment, and checks that doc.go contains them exactly.
+// The test recomputes the two example tables in the package comment, and checks that doc.go contains them exactly.
 func TestDocExample(t *testing.T) {
 	t.Parallel()
 	doc, err := os.ReadFile("doc.go")

@@ -8,40 +8,40 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// maxSize is far above the size of any log. Above 2^62, functions of tlog do not return.
+// maxSize is far above the size of any real log. It protects tlog's functions, which loop forever for sizes above 2^62.
 const maxSize = 1 << 60
 
-// Log is the log at one size. It holds just enough to append leaves and to tell the root: at most 63 hashes.
-// The zero Log is empty. A Log never changes, so it is safe for concurrent use, and an older one stays valid.
+// Log is the log's Merkle tree at one size. It holds just enough to append leaves and to compute the root: at most 63 hashes. The
+// zero Log is empty. A Log is immutable, so it is safe for concurrent use, and an older one stays valid.
 type Log struct {
 	size int64
-	edge []Hash // roots of the largest full subtrees, from the left: one for each 1 in the binary size
+	edge []Hash // roots of the largest full subtrees, left to right: one per 1 bit in size
 }
 
 // Tiles reads the hashes of a log.
 type Tiles interface {
-	// Tile returns the hashes of t, 32 bytes each. If t is partial, it may also return a larger part of the
-	// same tile. t never has the level Entries.
+	// Tile returns the hashes of t, 32 bytes each. If t is partial, it may return more hashes of the same tile. t.Level is never
+	// EntriesLevel.
 	Tile(t Tile) ([]byte, error)
 }
 
-// Piece is a run of hashes that were added to a tile. A tile is all its pieces in a row.
+// TileSegment is a run of hashes that one Append added to a tile. A tile is the concatenation of its segments.
 type Piece struct {
 	Level  int
-	Index  int64  // of the tile
-	At     int    // place of the first hash in the tile, 0 to 255
+	Index  int64  // the tile's index
+	At     int    // position of the first hash within the tile, 0 to 255
 	Hashes []byte // 32 bytes each
 }
 
-// OpenLog returns the log of the first size leaves. Compare its root with the one that is known. The error's
-// kind is Invalid for a size that no log has, and Damaged if a tile is too short.
+// OpenLog loads the log of the first size leaves from its tiles. The caller must compare the result's root with the known root.
+// The error's kind is Invalid for a size out of range, and Damaged if a tile is too short.
 func OpenLog(size int64, tiles Tiles) (Log, error) {
 	if size < 0 || size > maxSize {
 		return Log{}, errorf(Invalid, "the log size %d is out of range: it is negative or too large", size)
 	}
 	l := Log{size: size}
 	_, err := tlog.TreeHash(size, tlog.HashReaderFunc(func(indexes []int64) (_ []Hash, err error) {
-		l.edge, err = reader{tiles}.ReadHashes(indexes) // what the root is computed from is the edge
+		l.edge, err = reader{tiles}.ReadHashes(indexes) // the hashes that TreeHash reads are exactly the edge
 		return l.edge, err
 	}))
 	if err != nil {
@@ -67,25 +67,25 @@ func (l Log) Root() Hash {
 	return root
 }
 
-// Append returns the log with more leaves, and the pieces of tiles to store. It reads nothing.
+// Append returns the log extended by leaves, and the tile segments that the caller must store. It reads no tiles.
 func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
-	var pieces []Piece
+	var segments []Piece
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
-	open := make([]int, 0, 4) // by level: the piece that its next hash goes to, plus 1
+	open := make([]int, 0, 4) // by level: 1 + the index of the segment that gets the next hash
 
 	for _, leaf := range leaves {
 		h := leaf.Hash()
 		for height := 0; ; height++ {
-			n := l.size >> height // this is hash n of its height
+			n := l.size >> height // h's index among the hashes at this height
 			if level := height / tileHeight; height%tileHeight == 0 {
 				if level == len(open) {
 					open = append(open, 0)
 				}
 				if open[level] == 0 || n%tileWidth == 0 {
-					pieces = append(pieces, Piece{Level: level, Index: n / tileWidth, At: int(n % tileWidth)})
-					open[level] = len(pieces)
+					segments = append(segments, Piece{Level: level, Index: n / tileWidth, At: int(n % tileWidth)})
+					open[level] = len(segments)
 				}
-				p := &pieces[open[level]-1]
+				p := &segments[open[level]-1]
 				p.Hashes = append(p.Hashes, h[:]...)
 			}
 
@@ -100,11 +100,11 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 	}
 
 	l.edge = edge
-	return l, pieces
+	return l, segments
 }
 
-// ProveLeaf returns the proof that leaf index is in the log. CheckLeaf checks it. The error's kind is Invalid
-// if there is no such leaf, and Damaged if the tiles do not fit the root.
+// ProveLeaf returns the inclusion proof for the leaf at index, which CheckLeaf verifies. The error's kind is Invalid if there is
+// no such leaf, and Damaged if the tiles do not match the root.
 func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	if index < 0 || index >= l.size {
 		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
@@ -128,9 +128,8 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// ProveConsistency returns the proof that the log begins with the same leaves as when it had this smaller size.
-// CheckConsistency checks it. The error's kind is Invalid for a size below 1 or above that of the log, and Damaged
-// if the tiles do not fit the root.
+// ProveConsistency returns the consistency proof from an earlier size to the log's current size, which CheckConsistency verifies.
+// The error's kind is Invalid for a size below 1 or above the log's, and Damaged if the tiles do not match the root.
 func (l Log) ProveConsistency(size int64, tiles Tiles) ([]Hash, error) {
 	if size < 1 || size > l.size {
 		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
@@ -153,8 +152,7 @@ func (l Log) ProveConsistency(size int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// CheckLeaf checks that the log with this size and root has the leaf at an index. The error's kind is
-// Unproven.
+// CheckLeaf verifies an inclusion proof: that the log with this size and root has leaf at index. The error's kind is Unproven.
 func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) error {
 	if size > maxSize || tlog.CheckRecord(proof, size, root, index, leaf.Hash()) != nil {
 		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, size)
@@ -162,9 +160,8 @@ func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) erro
 	return nil
 }
 
-// CheckConsistency checks that the log with this size and root begins with the leaves of the one with oldSize and
-// oldRoot. The error's kind is Unproven. If oldSize is 0, CheckConsistency always returns an error. Every log
-// begins with the empty one, so this needs no proof.
+// CheckConsistency verifies a consistency proof: that the log with this size and root extends the log with oldSize and oldRoot.
+// The error's kind is Unproven. It always fails if oldSize is 0: every log extends the empty log, so that case needs no proof.
 func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
 	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
 		return errorf(Unproven, "the consistency proof is invalid: "+
@@ -173,8 +170,8 @@ func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoo
 	return nil
 }
 
-// GrownFrom returns the root that a consistency proof claims for the first oldSize leaves. Check the proof with
-// that root. If oldSize is a power of two, the proof does not contain the root, and the result is of no use.
+// ClaimedOldRoot returns the root that a consistency proof claims for the first oldSize leaves. The caller must still verify the
+// proof with that root. If oldSize is a power of two, the proof does not contain the old root, and the result is meaningless.
 func GrownFrom(proof []Hash, size, oldSize int64) Hash {
 	last := len(proof) - 1
 	switch {
@@ -190,7 +187,7 @@ func GrownFrom(proof []Hash, size, oldSize int64) Hash {
 	return tlog.NodeHash(proof[last], GrownFrom(proof[:last], size-left, oldSize-left))
 }
 
-// reader finds the hashes that tlog asks for in tiles. tlog numbers all hashes of a log in one row.
+// reader implements tlog.HashReader on top of tiles. tlog numbers the hashes of all levels in a single sequence.
 type reader struct{ tiles Tiles }
 
 func (r reader) ReadHashes(indexes []int64) ([]Hash, error) {

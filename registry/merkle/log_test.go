@@ -17,11 +17,11 @@ func sum(parts ...[]byte) Hash { return sha256.Sum256(slices.Concat(parts...)) }
 
 func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// tileStore stores tiles by path, as the pieces come.
+// tileStore stores tiles by path, and builds them from their segments.
 type tileStore map[string][]byte
 
-func (s tileStore) add(pieces []Piece) {
-	for _, p := range pieces {
+func (s tileStore) add(segments []Piece) {
+	for _, p := range segments {
 		path := Tile{p.Level, p.Index, tileWidth}.Path()
 		if len(s[path]) != 32*p.At {
 			panic(fmt.Sprintf("piece at %d of %s, which has %d bytes", p.At, path, len(s[path])))
@@ -44,13 +44,13 @@ func distinctLeaves(n int) []Leaf {
 	return leaves
 }
 
-// TestLogMatchesReferenceImplementations appends in batches of any size. It compares the roots and tiles with those of
-// golang.org/x/mod, and has transparency-dev/merkle check the proofs.
+// The test appends leaves in batches of random sizes. It compares the roots and tiles with golang.org/x/mod's, and verifies the
+// proofs with transparency-dev/merkle.
 func TestLogMatchesReferenceImplementations(t *testing.T) {
 	t.Parallel()
 	leaves := distinctLeaves(70_000)
 
-	// The reference is a log of x/mod that holds all leaves.
+	// The reference is an x/mod log that holds all leaves.
 	var all []Hash
 	reference := tlog.HashReaderFunc(func(indexes []int64) ([]Hash, error) {
 		hashes := make([]Hash, len(indexes))
@@ -77,10 +77,10 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		tiles, log, rest := tileStore{}, Log{}, leaves
 		for _, n := range batches {
 			n = min(n, len(rest))
-			var pieces []Piece
-			log, pieces = log.Append(rest[:n]...)
+			var segments []Piece
+			log, segments = log.Append(rest[:n]...)
 			rest = rest[n:]
-			tiles.add(pieces)
+			tiles.add(segments)
 		}
 
 		root, err := tlog.TreeHash(log.Size(), reference)
@@ -155,8 +155,8 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
 	tiles := tileStore{}
 	leaves := distinctLeaves(1000)
-	log, pieces := Log{}.Append(leaves...)
-	tiles.add(pieces)
+	log, segments := Log{}.Append(leaves...)
+	tiles.add(segments)
 
 	// Indexes and sizes out of range.
 	for _, index := range []int64{-1, 1000} {
@@ -185,7 +185,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	wantKind(t, CheckLeaf(proof[1:], 1000, root, 300, leaves[300]), Unproven)
 	wantKind(t, CheckLeaf(append(proof, Hash{}), 1000, root, 300, leaves[300]), Unproven)
 
-	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog does not return for the last
+	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog would hang on the last size
 		wantKind(t, CheckLeaf(proof, size, root, 300, leaves[300]), Unproven)
 		wantKind(t, CheckConsistency(proof, size, root, 300, root), Unproven)
 	}

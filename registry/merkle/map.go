@@ -6,52 +6,50 @@ import (
 	"sort"
 )
 
-// Map is the map at one size of the log: the top of its tree, down to buckets of a few subjects each. What is
-// in a bucket is read from Rows. The zero Map is empty, at size 0. A Map never changes. So it is safe for
-// concurrent use, and an older one stays valid while newer ones are made from it; the two share what is
-// equal.
+// Map is the map at one log size. It holds the upper levels of the tree, down to buckets of a few subjects each, whose contents
+// are read from Rows. The zero Map is empty, at size 0. A Map is immutable, so it is safe for concurrent use, and it stays valid
+// while newer maps are derived from it. Maps share their unchanged subtrees.
 type Map struct {
 	size int64
 	top  tree
 }
 
-// tree is the part of the map whose keys begin with the same bits. Its hash is zero if there are none. below
-// is nil for a bucket. Otherwise it has the two parts that the next bit divides the tree into.
+// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. below is nil for a bucket, and otherwise
+// holds the two children, for the next bit being 0 and 1.
 type tree struct {
 	hash  Hash
 	below *[2]tree
 }
 
-// bucketSize is how many subjects a bucket has at most. A larger one saves memory, and a smaller one saves
-// reading and hashing: an update reads and hashes a whole bucket.
+// bucketSize is the maximum number of subjects in a bucket. Larger buckets save memory. Smaller buckets make updates cheaper,
+// because an update reads and hashes a whole bucket.
 const bucketSize = 16
 
-// Rows reads the rows of all subjects in ascending order of their keys, as an iterator of a database does.
-// One goroutine uses it at a time.
+// Rows is a database iterator over the rows of all subjects, in ascending key order. Only one goroutine uses it at a time.
 type Rows interface {
-	// Seek goes to the first row whose key is k or greater, and returns it. Next returns the one after. At
-	// the end, both return a nil Row. The caller does not keep the Row after the next call.
+	// Seek moves to the first row whose key is k or greater, and returns it. Next returns the following row. At the end, both
+	// return a nil Row. A returned Row need only stay valid until the next call.
 	Seek(k Key) (Key, Row, error)
 	Next() (Key, Row, error)
 }
 
-// SaveBucket stores the hash of a bucket under its name, which has 1 to 33 bytes. For the zero Hash, it
-// deletes what is stored under this name. It does not keep name.
+// SaveBucket stores a bucket's hash under its name, which has 1 to 33 bytes. If h is zero, it deletes the entry instead. It must
+// not retain name.
 type SaveBucket func(name []byte, h Hash) error
 
-// Change says that a subject has another opening. The zero Opening removes it from the map.
+// Change sets a subject's new opening. The zero Opening removes the subject from the map.
 type Change struct {
 	Key     Key
 	Opening Opening
 }
 
-// Size returns the size of the log that the map belongs to.
+// Size returns the log size that the map corresponds to.
 func (m Map) Size() int64 { return m.size }
 
-// Root returns the root of the map. It depends only on the openings in it.
+// Root returns the map's root hash, which depends only on the openings in the map.
 func (m Map) Root() Hash { return m.top.hash }
 
-// MemoryBytes returns about how much memory the map takes. It visits the whole top of the tree.
+// MemoryBytes estimates the map's memory use. It walks the whole in-memory tree.
 func (m Map) MemoryBytes() int64 { return m.top.memoryBytes() }
 
 func (t tree) memoryBytes() int64 {
@@ -62,8 +60,8 @@ func (t tree) memoryBytes() int64 {
 	return pairBytes + t.below[0].memoryBytes() + t.below[1].memoryBytes()
 }
 
-// BucketRange returns the least and the greatest key that belong to the same bucket as k. To change k, Update needs only the rows
-// in this range. So a caller can fetch them beforehand.
+// BucketRange returns the first and the last possible key of the bucket that contains k. To change k, Update needs only the rows
+// in this range, so a caller can prefetch them.
 func (m Map) BucketRange(k Key) (first, last Key) {
 	var p prefix
 	for t := m.top; t.below != nil; {
@@ -74,13 +72,14 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 	return p.key, p.lastKey()
 }
 
-// Update returns the map at another size of the log. changes has all subjects whose openings differ there,
-// once each, in ascending order of keys. rows must still show m, and may show the changes already. save is
-// called for each bucket that changed; it can be nil.
+// Update returns the map for another log size. changes must list every subject whose opening differs at that size, once each, in
+// ascending key order. rows must still contain the versions for m, and may already contain the changes. save, if not nil, is
+// called for each bucket that changed.
 //
-// The new size can be smaller than that of m. The openings are then those that [Row.At] returns for it. A
-// node uses this after its start, to get from the newest map back to the published one.
-// The error's kind is Invalid for changes in another order, and Damaged if rows do not fit m.
+// The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node uses this at
+// startup, to roll the newest map back to the published one.
+//
+// The error's kind is Invalid if changes is not sorted, and Damaged if rows do not match m.
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
@@ -96,13 +95,13 @@ func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (M
 	return Map{size, top}, nil
 }
 
-// builder makes trees from what is in their buckets.
+// builder builds subtrees from the subjects in their buckets.
 type builder struct {
 	source
 	save SaveBucket
 }
 
-// update returns t, whose keys begin with p, after changes of some of them.
+// update applies changes to t, the subtree with the prefix p, and returns the new subtree.
 func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 	if len(changes) == 0 {
 		return t, nil
@@ -123,9 +122,9 @@ func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 	return join(p.bits, &below), nil
 }
 
-// bucket is update for a bucket. If it has become too large, it is divided.
+// bucket applies changes to one bucket, and splits the bucket if it has become too large.
 func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
-	if err := b.read(p, old.hash); err != nil { // or a damaged row would get into the next root
+	if err := b.read(p, old.hash); err != nil { // read checks the hash, so that a damaged row stays out of the next root
 		return tree{}, err
 	}
 	b.change(changes)
@@ -136,9 +135,8 @@ func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
 	return t, err
 }
 
-// build returns the tree of the next subjects of the source, as far as their keys begin with p. A part of the
-// map is a bucket if it has at most bucketSize subjects, whatever the order in which they came. old is the
-// stored hash of this bucket, and zero if there is none.
+// build consumes the source's subjects whose keys begin with p, and returns their subtree. A subtree is a bucket if it has at
+// most bucketSize subjects, regardless of insertion order. old is the bucket's stored hash, or zero if there is none.
 func (b *builder) build(p prefix, old Hash) (tree, error) {
 	n, err := b.peek(p)
 	if err != nil {
@@ -170,12 +168,12 @@ func (b *builder) store(p prefix, h Hash) error {
 	return b.save(p.name(), h)
 }
 
-// join returns the tree that bit divides into these two.
+// join returns the tree whose two children are split at the given bit.
 func join(bit int, below *[2]tree) tree {
 	return tree{inner(bit, &below[0].hash, &below[1].hash), below}
 }
 
-// hashOf returns the hash of the tree that has these subjects, which are in ascending order.
+// hashOf returns the root hash of the subtree that contains the subjects s, which are sorted by key.
 func hashOf(s []subject) Hash {
 	switch len(s) {
 	case 0:
@@ -189,8 +187,8 @@ func hashOf(s []subject) Hash {
 	return inner(bit, &left, &right)
 }
 
-// divide returns the first bit in which the keys differ, and the first subject in which it is 1. s has at
-// least two subjects.
+// divide returns the first bit in which the sorted subjects' keys differ, and the index of the first subject in which that bit is
+// 1. s must have at least two subjects.
 func divide(s []subject) (bit, at int) {
 	bit = differ(&s[0].key, &s[len(s)-1].key)
 	for at = 1; s[at].key.bit(bit) == 0; at++ {
@@ -198,7 +196,7 @@ func divide(s []subject) (bit, at int) {
 	return bit, at
 }
 
-// leafOf returns the hash of one subject in the map.
+// leafOf returns the hash of a subject's leaf node in the map.
 func leafOf(k *Key, value *Hash) Hash {
 	var b [1 + 32 + 32]byte
 	b[0] = 0x02
@@ -207,8 +205,8 @@ func leafOf(k *Key, value *Hash) Hash {
 	return sha256.Sum256(b[:])
 }
 
-// inner returns the hash of a node whose keys differ first in this bit. If one part is empty, there is no
-// such node, and inner returns the hash of the other part.
+// inner returns the hash of an inner node that splits its keys at the given bit. If one child is empty, no such node exists, and
+// inner returns the other child's hash.
 func inner(bit int, left, right *Hash) Hash {
 	switch {
 	case *left == Hash{}:

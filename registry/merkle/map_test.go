@@ -9,15 +9,15 @@ import (
 	"pgregory.net/rapid"
 )
 
-// clusteredKeys draws keys that often share many bits, so that buckets are divided deep below, and single bits matter.
+// clusteredKeys generates keys that often share long prefixes, so that buckets split deep in the tree, and single bits matter.
 var clusteredKeys = rapid.Custom(func(t *rapid.T) Key {
 	k := rapid.SampledFrom([]Key{{}, {0: 0x80}, {31: 1}, Key(slices.Repeat([]byte{0xff}, 32))}).Draw(t, "near")
 	k[rapid.IntRange(0, 31).Draw(t, "byte")] ^= rapid.Byte().Draw(t, "xor")
 	return k
 })
 
-// TestMapModel compares the map with one that is computed from its contents alone, after any batches. The
-// storage keeps an older map too, which stays provable.
+// After random batches, the map must match a reference that is computed from its contents alone. The storage also retains an
+// older map, which must stay provable.
 func TestMapModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -57,7 +57,8 @@ func TestMapModel(t *testing.T) {
 	})
 }
 
-// checkBucketRanges checks that the rows within BucketRange suffice to get from m to next, and that no range is more than a bucket.
+// checkBucketRanges checks that the rows within BucketRange suffice to update m to next, and that no range is larger than a
+// bucket.
 func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStore) {
 	t.Helper()
 	fetched := newMemStore(3)
@@ -90,14 +91,14 @@ func changesOf(contents map[Key]Opening) []Change {
 	return sorted(changes)
 }
 
-// checkMap checks the root, and that some subjects can be proved, and the absence of some others.
+// checkMap checks the root, and a sample of presence and absence proofs.
 func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	t.Helper()
 	if got, want := m.Root(), referenceRoot(contents); got != want {
 		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
 	}
 
-	// Ask for up to eight subjects, and for keys that differ from them in one bit.
+	// Prove up to eight subjects, and keys that differ from them in one bit.
 	asked := []Key{{}}
 	for i, c := range changesOf(contents) {
 		if i%(1+len(contents)/8) == 0 {
@@ -116,7 +117,8 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	}
 }
 
-// checkStored checks that a node that starts finds both maps again, and that one scan makes the same buckets.
+// checkStored checks that both maps can be restored from storage, as after a restart, and that BuildMap produces the same
+// buckets.
 func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	t.Helper()
 	loaded, err := LoadMap(m.Size(), store.load())

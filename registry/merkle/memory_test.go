@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// memStore stores rows and buckets as a database would. Rows are divided by the first bits of their keys, so
-// that one more row is cheap among ten million.
+// memStore stores rows and buckets as a database would. Rows are sharded by the first bits of their keys, so that an insert is
+// cheap even with ten million rows.
 type memStore struct {
 	bits    int
 	rows    [][]storedRow
@@ -64,7 +64,7 @@ func (m *memStore) save(name []byte, h Hash) error {
 	return nil
 }
 
-// load returns the buckets as LoadMap reads them.
+// load returns a bucket iterator for LoadMap.
 func (m *memStore) load() func() ([]byte, Hash, error) {
 	names := make([]string, 0, len(m.buckets))
 	for name := range m.buckets {
@@ -110,8 +110,8 @@ func (c *cursor) Next() (Key, Row, error) {
 	return r.key, r.row, nil
 }
 
-// write stores changes at a size of the log, as a registry does for the leaves of a batch. kept lists the older sizes at
-// which the rows must stay readable.
+// write stores changes at the given log size, as a registry does for each batch. kept lists the older sizes at which the rows
+// must stay readable.
 func (m *memStore) write(size int64, changes []Change, kept ...int64) {
 	for _, c := range changes {
 		m.set(c.Key, m.row(c.Key).With(size, c.Opening, kept...))
@@ -128,7 +128,7 @@ func referenceRoot(contents map[Key]Opening) Hash {
 	return referenceTree(contents, slices.Collect(maps.Keys(contents)), 0)
 }
 
-// referenceTree splits the keys at this bit and hashes both halves. The first byte of each hashed text says what it is: 1
+// referenceTree splits the keys at this bit and hashes both halves. The first byte of each hash input is a domain separator: 1
 // for a subject's value, 2 for a leaf node, and 3 for an inner node.
 func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 	switch len(keys) {
@@ -164,7 +164,7 @@ func randomKey(r *rand.Rand) (k Key) {
 	return k
 }
 
-// wantKind fails the test unless err has this kind and a message of some length.
+// wantKind fails the test unless err has this kind and a message of at least 10 bytes.
 func wantKind(t rapid.TB, err error, kind Kind) {
 	t.Helper()
 	if !errors.Is(err, kind) || len(err.Error()) < 10 {

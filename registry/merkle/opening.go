@@ -5,12 +5,12 @@ import (
 	"encoding/binary"
 )
 
-// Status is what the leaves of a subject have come to. A record has one of the first four values in its low
-// four bits. If it is that of an organisation, it also has one of the Org values. The status of any other
-// subject is the Type of its last leaf.
+// Status is a subject's state after all its leaves. For a record, the low four bits are Active, Deactivated, Erased or Moved. For
+// an organisation's record, the high four bits are also one of the Org values. The status of any other subject is the Type of its
+// last leaf.
 type Status uint8
 
-// The statuses of a record, and what is added for an organisation.
+// A record's statuses, and the accreditation statuses that are combined with them for an organisation.
 const (
 	Active      Status = 1
 	Deactivated Status = 2
@@ -28,19 +28,19 @@ const (
 	orgBits    Status = 0xf0
 )
 
-// Record returns the part that is about a record: Active, Deactivated, Erased, Moved, or 0. The result has no
-// meaning for a subject that is not a record.
+// Record returns the record's part of the status: Active, Deactivated, Erased, Moved, or 0. The result is meaningless for a
+// subject that is not a record.
 func (s Status) Record() Status { return s & recordBits }
 
-// Organisation returns the part that is about an organisation: one of the Org values, or 0. The result has no
-// meaning for a subject that is not a record.
+// Organisation returns the accreditation part of the status: one of the Org values, or 0. The result is meaningless for a subject
+// that is not a record.
 func (s Status) Organisation() Status { return s & orgBits }
 
 // after returns the status after a leaf of this type.
 func (s Status) after(t Type) Status {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:
-		return s&orgBits | Active // a transfer can still be undone: the passport stays until it has moved
+		return s&orgBits | Active // a transfer can still be undone, so the passport is active until it has moved
 	case TypeDeactivate:
 		return s&orgBits | Deactivated
 	case TypeErase:
@@ -60,19 +60,19 @@ func (s Status) after(t Type) Status {
 	}
 }
 
-// Opening is what the map says of a subject. The zero Opening stands for a subject without leaves, which is
-// not in the map.
+// Opening is a subject's entry in the map: a summary of all its leaves. The zero Opening means that the subject has no leaves,
+// and is not in the map.
 type Opening struct {
-	Count  uint64 // of its leaves
+	Count  uint64 // number of the subject's leaves
 	Status Status
-	Chain  Hash // condenses its leaves, in their order
+	Chain  Hash // hash chain over the subject's leaves, in log order
 }
 
 // openingSize is the length of an encoded opening: count 8 ‖ status 1 ‖ chain 32.
 const openingSize = 8 + 1 + 32
 
-// Next returns the opening after one more leaf of the subject. The leaf must not be a seal. The caller checks
-// that the leaf may follow.
+// Next returns the subject's opening after one more leaf, which must not be a seal. It does not check that the leaf is allowed to
+// follow.
 func (o Opening) Next(l Leaf) Opening {
 	var b [32 + LeafSize]byte
 	copy(b[:], o.Chain[:])

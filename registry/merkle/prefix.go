@@ -2,13 +2,13 @@ package merkle
 
 import "math/bits"
 
-// prefix is the first bits of a key. The rest of the key is zero.
+// prefix is the leading bits of a key. The remaining bits of key are zero.
 type prefix struct {
 	key  Key
 	bits int
 }
 
-// next returns the prefix with one more bit.
+// next returns p extended by the given bit.
 func (p prefix) next(bit int) prefix {
 	p.key[p.bits/8] |= byte(bit << (7 - p.bits%8))
 	p.bits++
@@ -28,8 +28,8 @@ func (p *prefix) lastKey() Key {
 	return last
 }
 
-// name returns the prefix as the name of a bucket: its bits, a 1, and zeros up to a whole byte. The names of
-// the buckets of one map are in the order of their keys.
+// name encodes the prefix as a bucket name: its bits, a 1 bit, and zeros up to a whole byte. Within one map, bucket names sort in
+// key order.
 func (p *prefix) name() []byte {
 	var b [len(p.key) + 1]byte
 	copy(b[:], p.key[:])
@@ -37,7 +37,7 @@ func (p *prefix) name() []byte {
 	return b[:p.bits/8+1]
 }
 
-// prefixOf is the inverse of name. ok is false for bytes that name does not return.
+// prefixOf is the inverse of prefix.name. ok is false if name is not a valid bucket name.
 func prefixOf(name []byte) (p prefix, ok bool) {
 	last := len(name) - 1
 	if last < 0 || last > len(p.key) || name[last] == 0 {

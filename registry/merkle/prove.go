@@ -1,21 +1,19 @@
 package merkle
 
-// The first byte of a proof from the map.
+// The first byte of a map proof gives its form.
 const (
 	proofEmpty   = 0 // the map is empty
 	proofPresent = 1 // the subject's opening follows
-	proofAbsent  = 2 // the key and value of another subject follow; the path of this key ends there
+	proofAbsent  = 2 // followed by the key and value of the subject at which the key's path ends
 )
 
-// stepSize is the length of a step of a proof: a bit, and the hash of the part of the map that the path
-// leaves aside there.
+// stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.
 const stepSize = 1 + 32
 
-// Prove returns the proof of what the map says of a subject: its opening, or that it has none. CheckSubject
-// checks it. rows must still have the versions of this map. It is enough to read a snapshot of the database
-// that was taken while the map was kept (Row.With).
+// Prove returns the proof of a subject's opening, or of its absence, which CheckSubject verifies. rows must still contain the
+// versions for this map. Any database snapshot that was taken while the map's size was being retained (Row.With) will do.
 //
-// The error's kind is Damaged if rows do not fit the map.
+// The error's kind is Damaged if rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	var steps []byte
 	t := m.top
@@ -23,7 +21,7 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	for t.below != nil {
 		side := k.bit(p.bits)
 		switch aside := t.below[1-side].hash; {
-		case t.below[side].hash == Hash{}: // no node divides here: the path goes where there is anything
+		case t.below[side].hash == Hash{}: // k's side is empty, so there is no inner node: follow the other side
 			side = 1 - side
 		case aside != Hash{}:
 			steps = appendStep(steps, p.bits, aside)
@@ -56,7 +54,7 @@ func appendStep(steps []byte, bit int, aside Hash) []byte {
 	return append(steps, aside[:]...)
 }
 
-// end returns the beginning of a proof for k, whose path ends at s.
+// proofHead returns the part before the path in a proof for k, whose path ends at s.
 func (s *subject) end(k Key) []byte {
 	if s.key == k {
 		return s.opening.append([]byte{proofPresent})
@@ -66,11 +64,11 @@ func (s *subject) end(k Key) []byte {
 	return append(absent, value[:]...)
 }
 
-// CheckSubject checks a proof from the map with this root, and returns the opening of the subject. It returns
-// the zero Opening if the proof shows that the subject is not in the map, so that no entry of the log is
-// about it. There is only one valid proof for a subject and a root.
+// CheckSubject verifies a map proof against root, and returns the subject's opening. It returns the zero Opening if the proof
+// shows that the subject is not in the map, which means that it has no log entries. There is only one valid proof for a subject
+// and a root.
 //
-// The error's kind is Invalid for bytes that are no proof, and Unproven for the proof of something else.
+// The error's kind is Invalid for a malformed proof, and Unproven for a proof of another subject or root.
 func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	if len(proof) == 0 {
 		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
@@ -105,8 +103,8 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 		len(proof), form)
 }
 
-// checkPath checks that steps lead from the root to the subject end with this value, and that the path to k
-// is the same. If k were in the map beside end, there would be a step at the first bit in which they differ.
+// checkPath checks that steps lead from root to the leaf node with the key end and this value, and that k takes the same path. If
+// both k and end were in the map, the path would have a step at the first bit in which they differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

@@ -33,7 +33,7 @@ func TestAlteredProofs(t *testing.T) {
 		changes := changesOf(contents)
 		absent := Key{1}
 
-		var present Key // stays zero, and absent, in the empty map
+		var present Key // for the empty map, this stays the zero key, which is absent
 		if n > 0 {
 			present = changes[n/2].Key
 		}
@@ -61,7 +61,7 @@ func TestAlteredProofs(t *testing.T) {
 	}
 }
 
-// TestMalformedTrees checks proofs that fit a root which no map has.
+// CheckSubject rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
 func TestMalformedTrees(t *testing.T) {
 	t.Parallel()
 	for _, m := range malformedTrees() {
@@ -78,8 +78,8 @@ func wantRefused(t *testing.T, proof []byte, root Hash, k Key) {
 	}
 }
 
-// TestAbsenceProofIsUnique makes a proof of absence from each subject of a map. Exactly one of these proofs may
-// be valid for a key that is not in the map: the one with the subject at which the path of this key ends.
+// The test builds an absence proof from each subject of a map. For a key that is not in the map, exactly one of these proofs must
+// be valid: the one for the subject at which that key's path ends.
 func TestAbsenceProofIsUnique(t *testing.T) {
 	t.Parallel()
 	m, contents, store := randomMap(t, 100)
@@ -108,7 +108,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 	}
 }
 
-// TestDamagedRow alters the row of a subject beside the one that is asked for. Nothing may be proved then.
+// The test corrupts the row next to the requested subject, in the same bucket. Prove must then fail.
 func TestDamagedRow(t *testing.T) {
 	t.Parallel()
 	m, contents, store := randomMap(t, 10)
@@ -135,12 +135,11 @@ func TestDamagedRow(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// TestLoadMapRefuses gives LoadMap buckets that are not those of one map.
+// LoadMap rejects buckets that do not form a valid map.
 func TestLoadMapRefuses(t *testing.T) {
 	t.Parallel()
 
-	// Each case lists names of buckets. A name is a prefix of key bits, ended by a 1 bit: 0x40 is the prefix 0, 0x60 is
-	// 01, and 0xc0 is 1.
+	// Each case lists bucket names. A name is a key prefix followed by a 1 bit: 0x40 is the prefix 0, 0x60 is 01, and 0xc0 is 1.
 	cases := map[string][]string{
 		"no bit":       {"\x00"},
 		"empty":        {""},

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// TestTypesAndKeysMatchPackageRegistry checks what package registry also defines, because neither package imports the other:
-// the numbers of types, and the keys of subjects.
+// Packages merkle and registry both define the leaf type numbers and the subject keys, because neither imports the other. The
+// definitions must agree.
 func TestTypesAndKeysMatchPackageRegistry(t *testing.T) {
 	t.Parallel()
 	cases := map[merkle.Type]registry.EntryType{

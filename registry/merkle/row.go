@@ -2,9 +2,9 @@ package merkle
 
 import "encoding/binary"
 
-// Row is the stored row of a subject. It has the newest opening, and the openings that older maps still need.
-// It is a list of versions, newest first. A version is the size of the log after the leaf, 8 bytes, and the
-// opening, 41 bytes. An empty Row has no versions.
+// Row is a subject's stored row. It holds the newest opening, and the older openings that older maps still need, as a list of
+// versions, newest first. A version is the log size after the leaf (8 bytes), followed by the opening (41 bytes). An empty Row
+// has no versions.
 type Row []byte
 
 const versionSize = 8 + openingSize
@@ -20,11 +20,11 @@ func (r Row) At(size int64) Opening {
 	return Opening{}
 }
 
-// size returns the size of the log at the newest version.
+// size returns the log size of the row's newest version.
 func (r Row) size() int64 { return int64(binary.BigEndian.Uint64(r)) }
 
-// With returns a new row with one more version: o holds from this size of the log on. kept has the sizes of
-// the older maps that must stay provable. The versions that no map needs any more are left out.
+// With returns a new row that adds o as the version for this log size onwards. kept lists the log sizes of the older maps that
+// must stay provable. Versions that none of these maps needs are dropped.
 func (r Row) With(size int64, o Opening, kept ...int64) Row {
 	row := make(Row, 0, (1+len(kept))*versionSize)
 	row = o.append(binary.BigEndian.AppendUint64(row, uint64(size)))

@@ -6,7 +6,7 @@ import "bytes"
 type subject struct {
 	key     Key
 	opening Opening
-	leaf    Hash // of the subject's leaf node
+	leaf    Hash // hash of the subject's leaf node
 }
 
 func subjectOf(k Key, o Opening) subject {
@@ -16,17 +16,17 @@ func subjectOf(k Key, o Opening) subject {
 
 func compare(a, b *Key) int { return bytes.Compare(a[:], b[:]) }
 
-// source gives the subjects of a map in ascending order.
+// source reads a map's subjects from its rows, in ascending key order.
 type source struct {
 	rows Rows
-	size int64 // of the log; selects the version of each row
+	size int64 // the log size, which selects each row's version
 
-	next   []subject // read, and not taken yet
-	buffer []subject // the memory of next
-	scan   bool      // there may be more rows than those in next
+	next   []subject // subjects that were read but not yet consumed
+	buffer []subject // backing storage for next
+	scan   bool      // a full scan is in progress, and has not reached the end
 }
 
-// read fills next with the subjects of the bucket whose keys begin with p. They must have this hash.
+// read fills s.next with the subjects of the bucket with the prefix p, and checks that they match the bucket's hash.
 func (s *source) read(p prefix, hash Hash) error {
 	s.next = s.buffer[:0]
 	k, row, err := s.rows.Seek(p.key)
@@ -46,7 +46,7 @@ func (s *source) read(p prefix, hash Hash) error {
 // change applies changes to the subjects that were just read.
 func (s *source) change(changes []Change) {
 	old := s.next
-	read := len(s.next) // the result is made behind them
+	read := len(s.next) // the result is appended after the subjects that were read
 	for _, c := range changes {
 		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {
 			if old[0].key != c.Key {
@@ -72,7 +72,7 @@ func (s *source) addRow(k Key, row Row) error {
 	return row.check(k)
 }
 
-// all begins one scan of all rows.
+// startScan begins a scan of all rows.
 func (s *source) all() error {
 	k, row, err := s.rows.Seek(Key{})
 	if err != nil || row == nil {
@@ -82,8 +82,7 @@ func (s *source) all() error {
 	return s.addRow(k, row)
 }
 
-// peek returns how many of the next subjects have keys that begin with p, but at most bucketSize+1. It reads
-// more rows if it needs them for that.
+// peek counts the upcoming subjects whose keys begin with p, up to bucketSize+1. It reads more rows if necessary.
 func (s *source) peek(p prefix) (n int, err error) {
 	if s.scan && len(s.next) <= bucketSize {
 		if err := s.fill(); err != nil {
@@ -96,7 +95,7 @@ func (s *source) peek(p prefix) (n int, err error) {
 	return n, nil
 }
 
-// fill reads rows until next holds enough for many buckets, or there are no more rows.
+// fill reads rows until s.next holds enough subjects for many buckets, or there are no more rows.
 func (s *source) fill() error {
 	s.next = append(s.buffer[:0], s.next...)
 	for len(s.next) < 64*bucketSize {

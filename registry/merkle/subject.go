@@ -6,19 +6,18 @@ import (
 	"math/bits"
 )
 
-// Key is the key of a subject: what a leaf is about, and where its value is in the map. Keys are
-// hashes. So they do not show the identifiers of passports.
+// Key identifies a subject, both in the log's leaves and in the map. Keys are hashes, so they do not reveal passport identifiers.
 type Key [32]byte
 
 // RecordKey returns the key of a passport or an organisation. id is its identifier, did:dcann:….
 func RecordKey(id string) Key { return sha256.Sum256([]byte(id)) }
 
-// StrandKey returns the key of a strand of a passport. Only someone who knows the disclosure can compute it.
+// StrandKey returns the key of a passport's strand. Only someone who knows the disclosure can compute it.
 func StrandKey(passport, disclosure string) Key {
 	return sha256.Sum256([]byte("dcann-strand-v1\n" + passport + "\n" + disclosure))
 }
 
-// CredentialKey returns the key of a credential with these claims. iss must not contain a line end.
+// CredentialKey returns the key of a credential with these claims. iss must not contain a newline.
 func CredentialKey(iss, sub string) Key {
 	return sha256.Sum256([]byte("dcann-credential-v1\n" + iss + "\n" + sub))
 }

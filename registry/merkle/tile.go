@@ -13,22 +13,22 @@ const (
 	tileWidth  = 1 << tileHeight // hashes in a full tile
 )
 
-// Entries is the level of the tiles that hold leaves instead of hashes. C2SP calls them entry bundles.
+// EntriesLevel is the Tile.Level of tiles that hold leaves instead of hashes. C2SP calls them entry bundles.
 const Entries = -1
 
-// Tile names a tile of the log (C2SP tlog-tiles): hashes Index·256 to Index·256+Width-1 of a level. Level 0
-// has the hashes of the leaves. Each hash of a higher level is the root of a full tile below.
+// Tile identifies a tile of the log (C2SP tlog-tiles): the hashes Index·256 to Index·256+Width-1 of one level. Level 0 has the
+// leaf hashes. Each hash at a higher level is the root of a full tile one level down.
 type Tile struct {
-	Level int   // 0 to 63, or Entries
+	Level int   // 0 to 63, or EntriesLevel
 	Index int64 // from 0
 	Width int   // 1 to 256
 }
 
-// ParseTile reads a path such as tile/0/x001/x234/067 or tile/entries/000.p/5. The error's kind is Invalid.
+// ParseTile parses a path such as tile/0/x001/x234/067 or tile/entries/000.p/5. The error's kind is Invalid.
 func ParseTile(path string) (Tile, error) {
 	level, rest, _ := strings.Cut(strings.TrimPrefix(path, "tile/"), "/")
 	if level == "entries" {
-		level = "data" // as sumdb calls it
+		level = "data" // package tlog's name for this level
 	}
 	t, err := tlog.ParseTilePath("tile/" + strconv.Itoa(tileHeight) + "/" + level + "/" + rest)
 	tile := Tile{t.L, t.N, t.W}
@@ -38,7 +38,7 @@ func ParseTile(path string) (Tile, error) {
 	return tile, nil
 }
 
-// Path returns the path of the tile below the address of the log.
+// Path returns the tile's path, relative to the log's base URL.
 func (t Tile) Path() string {
 	_, path, _ := strings.Cut(tlog.Tile{H: tileHeight, L: t.Level, N: t.Index, W: t.Width}.Path()[len("tile/"):], "/")
 	if t.Level == Entries {
@@ -47,7 +47,7 @@ func (t Tile) Path() string {
 	return "tile/" + path
 }
 
-// In reports whether a log of this size has the whole tile.
+// ExistsAtSize reports whether a log of this size contains all of the tile's hashes.
 func (t Tile) In(size int64) bool {
 	return t.Index <= size/tileWidth && t.Index*tileWidth+int64(t.Width) <= size>>(tileHeight*max(t.Level, 0))
 }
@@ -57,7 +57,7 @@ func AppendEntry(bundle []byte, l Leaf) []byte {
 	return append(binary.BigEndian.AppendUint16(bundle, LeafSize), l.b[:]...)
 }
 
-// ParseEntries reads an entry bundle of 1 to 256 leaves. The error's kind is Invalid.
+// ParseEntries parses an entry bundle of 1 to 256 leaves. The error's kind is Invalid.
 func ParseEntries(bundle []byte) ([]Leaf, error) {
 	const size = 2 + LeafSize
 	n := len(bundle) / size

@@ -46,7 +46,7 @@ func TestTilePaths(t *testing.T) {
 	}
 }
 
-// Tile.In reports whether a log has all hashes of a tile {level, index, width}. The log is the example of C2SP
+// Tile.ExistsAtSize reports whether a log has all hashes of a tile {level, index, width}. The log is the example from C2SP
 // tlog-tiles: it has 70,000 = 273*256 + 112 hashes at level 0, 273 = 256 + 17 at level 1, and one at level 2.
 func TestTilesInLog(t *testing.T) {
 	t.Parallel()

@@ -15,7 +15,7 @@ var update = flag.Bool("update", false, "write testdata/vectors.json")
 
 const vectorsFile = "testdata/vectors.json"
 
-// hexBytes is written in hexadecimal.
+// hexBytes is encoded in JSON as a hexadecimal string.
 type hexBytes []byte
 
 func (h hexBytes) MarshalText() ([]byte, error) { return []byte(hex.EncodeToString(h)), nil }
@@ -24,16 +24,16 @@ func (h *hexBytes) UnmarshalText(b []byte) (err error) {
 	return err
 }
 
-// vectors are the examples in testdata. The package comment says what they mean.
+// vectors is the content of testdata/vectors.json. The package comment specifies the formats.
 type vectors struct {
 	About    string          `json:"about"`
 	Subjects []subjectVector `json:"subjects"`
-	Leaves   []leafVector    `json:"leaves"`    // a log
-	BadLeaf  []badVector     `json:"badLeaves"` // bytes that are not a leaf
-	Log      []logVector     `json:"log"`       // at each of its sizes
+	Leaves   []leafVector    `json:"leaves"`    // the leaves of an example log
+	BadLeaf  []badVector     `json:"badLeaves"` // invalid leaf encodings
+	Log      []logVector     `json:"log"`       // the example log at each of its sizes
 	Openings []openingVector `json:"openings"`
 	Maps     []mapVector     `json:"maps"`
-	NoMaps   []mapVector     `json:"noMaps"` // roots that no map has, with proofs that must be refused
+	NoMaps   []mapVector     `json:"noMaps"` // roots of malformed trees, with proofs that must be rejected
 }
 
 type subjectVector struct {
@@ -60,12 +60,12 @@ type badVector struct {
 type logVector struct {
 	Size             int64      `json:"size"`
 	Root             hexBytes   `json:"root"`
-	Leaf0            []hexBytes `json:"leaf0"`  // proof that leaf 0 is in the log
-	ConsistencyProof []hexBytes `json:"growth"` // proof that the log grew from size 1
+	Leaf0            []hexBytes `json:"leaf0"`  // inclusion proof for leaf 0
+	ConsistencyProof []hexBytes `json:"growth"` // consistency proof from size 1
 }
 
 type openingVector struct {
-	Key    hexBytes `json:"key"` // of a subject of leaves
+	Key    hexBytes `json:"key"` // the subject's key
 	Count  uint64   `json:"count"`
 	Status Status   `json:"standing"`
 	Chain  hexBytes `json:"chain"`
@@ -91,7 +91,7 @@ const (
 	exampleDisclosure = "WyJBQUFBQUFBQUFBQUFBQUFBQUFBQUFBIix7fV0"
 )
 
-// exampleLeaves is a small registry. The first four leaves are those of the package comment.
+// exampleLeaves returns the log of a small registry. Its first four leaves are the example in the package comment.
 func exampleLeaves(tb testing.TB) []Leaf {
 	tb.Helper()
 	passport := RecordKey(examplePassport)
@@ -147,8 +147,8 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScript in scripts/e2e/javascript has another
-// implementation check the same file.
+// TestVectors compares testdata with what this package computes. TestJavaScript in scripts/e2e/javascript checks the same file
+// with another implementation.
 func TestVectors(t *testing.T) {
 	t.Parallel()
 	got, err := json.MarshalIndent(makeVectors(t), "", " ")
@@ -230,9 +230,9 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 			return all
 		}
 
-		var pieces []Piece
-		l, pieces = l.Append(leaves[size])
-		tiles.add(pieces)
+		var segments []Piece
+		l, segments = l.Append(leaves[size])
+		tiles.add(segments)
 	}
 }
 

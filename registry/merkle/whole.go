@@ -1,16 +1,16 @@
 package merkle
 
-// WholeMap is the map with all its subjects and nodes in memory, for checking evidence. It has the same root as a
-// [Map] of the same openings, but computes it in another way: it shares only the hash functions. It proves
-// nothing and keeps no older version.
+// InMemoryMap is the map with all its subjects and nodes in memory, for checking evidence. It has the same root as a [Map] with
+// the same openings, but computes it independently, sharing only the hash functions. It produces no proofs and keeps no older
+// versions.
 //
-// T is what the owner notes of each subject besides. A subject takes 124 bytes and the size of T. The zero
-// WholeMap is empty. It holds up to 2^31 subjects, and is not safe for concurrent use.
+// T is extra data that the caller stores with each subject. A subject takes 124 bytes plus the size of T. The zero InMemoryMap is
+// empty. It holds up to 2^31 subjects, and is not safe for concurrent use.
 type WholeMap[T any] struct {
 	subjects slab[entry[T]]
 	nodes    slab[branch]
-	top      link // has no meaning while there is no subject
-	fetched  byte // keeps the compiler from dropping the reads of Prefetch
+	top      link // the root; meaningless while the map is empty
+	fetched  byte // stops the compiler from optimising away Prefetch's reads
 }
 
 type entry[T any] struct {
@@ -23,12 +23,12 @@ type entry[T any] struct {
 type branch struct {
 	below   [2]link
 	bit     uint8
-	current bool // hash is that of what is below
+	current bool // hash is up to date
 	hash    Hash
 }
 
-// link is the number of a branch, or the complement of the number of a subject. Without pointers, the garbage
-// collector has nothing to scan.
+// link is a branch's index, or the bitwise complement of a subject's index. Using indexes instead of pointers leaves the garbage
+// collector nothing to scan.
 type link int32
 
 // slab is a list that grows without moving its items.
@@ -53,8 +53,8 @@ func (s *slab[T]) add(item T) link {
 // Len returns the number of subjects.
 func (m *WholeMap[T]) Len() int { return int(m.subjects.n) }
 
-// Edit returns the opening of a subject and the note about it. The caller may change both until it calls
-// Root. Both are zero for a new subject, and the caller must give it an opening.
+// Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. Both are zero for
+// a new subject, and the caller must then set the opening.
 func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 	if m.Len() == 0 {
 		m.top = ^m.subjects.add(entry[T]{key: k})
@@ -68,44 +68,43 @@ func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 	e := m.subjects.at(^nearest)
 	bit := differ(&e.key, &k)
 
-	place := &m.top
-	for *place >= 0 && int(m.nodes.at(*place).bit) < bit {
-		b := m.nodes.at(*place)
+	position := &m.top
+	for *position >= 0 && int(m.nodes.at(*position).bit) < bit {
+		b := m.nodes.at(*position)
 		b.current = false
-		place = &b.below[k.bit(int(b.bit))]
+		position = &b.below[k.bit(int(b.bit))]
 	}
 
 	if e.key != k {
 		added := m.subjects.add(entry[T]{key: k})
-		b := branch{bit: uint8(bit), below: [2]link{*place, *place}}
+		b := branch{bit: uint8(bit), below: [2]link{*position, *position}}
 		b.below[k.bit(bit)] = ^added
-		*place = m.nodes.add(b)
+		*position = m.nodes.add(b)
 		e = m.subjects.at(added)
 	}
 	return &e.opening, &e.note
 }
 
-// PrefetchLeaves is how many leaves Prefetch takes at a time.
+// PrefetchLeaves is the maximum number of leaves in one call of Prefetch.
 const PrefetchLeaves = 32
 
-// Prefetch reads what Edit and Root will need for the subjects of some leaves, and changes no result. In a
-// large map, each step of a path waits for main memory. Prefetch walks all paths side by side, so these waits
-// overlap.
+// Prefetch warms the CPU cache with the nodes that Edit and Root will need for these leaves' subjects. It changes no result. In a
+// large map, each step of a path is a cache miss. Prefetch walks all paths in lockstep, so that the misses overlap.
 func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
-	var places [PrefetchLeaves]link
-	for i := range places {
-		places[i] = m.top
+	var positions [PrefetchLeaves]link
+	for i := range positions {
+		positions[i] = m.top
 	}
 
 	var next [2 * PrefetchLeaves]*Hash
 	for more := m.Len() > 1; more; {
 		n := 0
 		for i := range leaves {
-			if places[i] < 0 {
+			if positions[i] < 0 {
 				continue
 			}
-			b := m.nodes.at(places[i])
-			places[i] = b.below[(*Key)(leaves[i].b[atSubject:]).bit(int(b.bit))]
+			b := m.nodes.at(positions[i])
+			positions[i] = b.below[(*Key)(leaves[i].b[atSubject:]).bit(int(b.bit))]
 			next[n] = m.address(b.below[0])
 			next[n+1] = m.address(b.below[1])
 			n += 2
@@ -118,7 +117,7 @@ func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
 	}
 }
 
-// address returns where a branch or a subject is, without reading it.
+// address returns a pointer into a branch or a subject, without reading that memory.
 func (m *WholeMap[T]) address(l link) *Hash {
 	if l < 0 {
 		return (*Hash)(&m.subjects.at(^l).key)
