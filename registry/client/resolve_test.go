@@ -429,7 +429,7 @@ func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
 }
 
 // One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The first one's retry time is
-// over long before the last one arrives, and the last must still be retried.
+// over before the last one arrives, and the last must still be retried.
 func TestResolveRetriesOutageLateInSlowResponse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
